@@ -5,7 +5,7 @@ import { anyOf, connectLoop, type Extent } from "../../bench/compare/call_loop.t
 
 const LATENCIES = { p50Ms: 1, p99Ms: 1 };
 
-Deno.test("Alternating loads show a loss of 10% on a machine that halves its speed meanwhile", async () => {
+Deno.test("alternate() measures a 10% throughput difference correctly although the machine halves its speed mid-run", async () => {
   let nowSeconds = 0;
   const loadOf = (fullRate: number) => ({
     run(extent: Extent) {
@@ -19,7 +19,7 @@ Deno.test("Alternating loads show a loss of 10% on a machine that halves its spe
   assertAlmostEquals(slower!.rate / faster!.rate, 0.9, 0.04);
 });
 
-Deno.test("A turn in which a cluster stalls counts with its whole time", async () => {
+Deno.test("alternate() includes the full duration of a stalled turn in the average rate", async () => {
   const turns = [
     { ...LATENCIES, count: 100, rate: 400, generatorCores: 1 },
     { ...LATENCIES, count: 3, rate: 4, generatorCores: 0 },
@@ -28,7 +28,7 @@ Deno.test("A turn in which a cluster stalls counts with its whole time", async (
   assertEquals(results, [{ count: 103, rate: 103, generatorCores: 0.25 }]);
 });
 
-Deno.test("A slow and a fast cluster get the same number of requests", async () => {
+Deno.test("alternate() sends a slow and a fast cluster the same number of requests", async () => {
   const served = { slow: 0, fast: 0 };
   const caller = {
     async call(cluster: keyof typeof served) {

@@ -10,11 +10,11 @@ function servedAt(revision: number, valueBytes = 1): Answer {
   return { revision, valueBytes, ms: 1 };
 }
 
-Deno.test("The connections of a burst may overtake each other", () => {
+Deno.test("faultsOf accepts puts of different connections being applied in any order", () => {
   assertEquals(faultsOf([[servedAt(2), servedAt(4)], [servedAt(1), servedAt(3)]]), []);
 });
 
-Deno.test("A failed put is a fault of a burst, and hides no change of order", () => {
+Deno.test("faultsOf reports failed puts, and still detects reordered puts on the same connection", () => {
   const failed = { failure: "late", valueBytes: 1, ms: 1 };
   assertEquals(faultsOf([[servedAt(2), failed, servedAt(1, 8)], [failed]]), [
     "2 failed (late)",
@@ -22,15 +22,19 @@ Deno.test("A failed put is a fault of a burst, and hides no change of order", ()
   ]);
 });
 
-Deno.test("The writer of each protocol returns a put's revision, or rejects", heavy, async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start();
-  const kv = site.connect(node);
-  for (const [protocol, open] of Object.entries(WRITERS)) {
-    const { revision } = await kv.put("key", protocol);
-    using writer = await open(node.url, 60_000);
-    const revisions = await Promise.all([writer.put("key", "a"), writer.put("key", "b")]);
-    assertEquals(revisions, [revision + 1, revision + 2], protocol);
-    await assertRejects(() => writer.put("", "c"));
-  }
-});
+Deno.test(
+  "each protocol's benchmark writer returns a put's revision, and rejects an invalid put",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const node = await site.start();
+    const kv = site.connect(node);
+    for (const [protocol, open] of Object.entries(WRITERS)) {
+      const { revision } = await kv.put("key", protocol);
+      using writer = await open(node.url, 60_000);
+      const revisions = await Promise.all([writer.put("key", "a"), writer.put("key", "b")]);
+      assertEquals(revisions, [revision + 1, revision + 2], protocol);
+      await assertRejects(() => writer.put("", "c"));
+    }
+  },
+);

@@ -5,7 +5,7 @@ import { HANDLER_MS, measure, PLACES } from "../../bench/busy_apps/measure.ts";
 import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 
 Deno.test(
-  "[system] bench busy-apps measures each load on the thread and in a Worker",
+  "[system] the busy-apps benchmark measures latency and memory with nodes on the app's thread and in a Worker",
   needs(BEFORE_RELEASE),
   async () => {
     for (const place of PLACES) {

@@ -8,7 +8,7 @@ import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 
 Deno.test(
-  "[system] Both libraries run each load and each job in Deno and in Node",
+  "[system] the client benchmark gets results from the RaftKV and etcd libraries for every workload in Deno and Node",
   needs(LINUX, ETCD, "node", BEFORE_RELEASE),
   async () => {
     const run = { rounds: 1, seconds: 0.01, node: "node", onStep: () => {} };
@@ -20,15 +20,19 @@ Deno.test(
   },
 );
 
-Deno.test("[system] A refused call fails its load, with the cause", needs("node"), async () => {
-  await using site = new InProcessCluster();
-  const [directory, caFile] = [site.files.path, site.path("ca.crt")];
-  await buildCaller(directory);
-  const nodes = [await site.start({ ...site.tls, ...site.closed })];
-  await using caller = new CallerProcess({ name: "RaftKV", nodes }, {
-    command: ["node"],
-    directory,
-    caFile,
-  });
-  await assertRejects(() => caller.run("put,100,2,0.01"), Error, "unauthenticated");
-});
+Deno.test(
+  "[system] a client benchmark run fails with the server's error when a call is rejected",
+  needs("node"),
+  async () => {
+    await using site = new InProcessCluster();
+    const [directory, caFile] = [site.files.path, site.path("ca.crt")];
+    await buildCaller(directory);
+    const nodes = [await site.start({ ...site.tls, ...site.closed })];
+    await using caller = new CallerProcess({ name: "RaftKV", nodes }, {
+      command: ["node"],
+      directory,
+      caFile,
+    });
+    await assertRejects(() => caller.run("put,100,2,0.01"), Error, "unauthenticated");
+  },
+);

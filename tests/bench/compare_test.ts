@@ -16,14 +16,14 @@ const ROW: Row = {
   generatorCores: {},
 };
 
-Deno.test("A spread is the median with the least and the most", () => {
+Deno.test("spreadOf returns the median, minimum and maximum", () => {
   assertEquals(spreadOf([5, 1, 9]), { median: 5, min: 1, max: 9 });
   assertEquals(spreadOf([4, 2]), { median: 3, min: 2, max: 4 });
   assertEquals(quantile([0, 10], 0.99), 9.9);
   assertEquals(spreadOf([Infinity, Infinity]).median, Infinity);
 });
 
-Deno.test("Samples become a row with the spread of each column", () => {
+Deno.test("Samples.row returns the median, minimum and maximum for each system", () => {
   const [rates, cores] = [new Samples(), new Samples()];
   for (const rate of [200, 300, 400]) rates.add("RaftKV", rate);
   rates.add("etcd", 900);
@@ -40,13 +40,13 @@ Deno.test("Samples become a row with the spread of each column", () => {
   });
 });
 
-Deno.test("A ratio needs the rounds of both systems", () => {
+Deno.test("ratioTo returns the ratio between two systems, or null if either has no measured rounds", () => {
   assertEquals(ratioTo("etcd", ROW), { median: 3, min: 200 / 90, max: 400 / 110 });
   assertEquals(ratioTo("Baseline", ROW), null);
   assertEquals(ratioTo("etcd", { ...ROW, rounds: {} }), null);
 });
 
-Deno.test("A ratio stays when the machine slows down in the middle round", () => {
+Deno.test("ratioTo's median is unaffected by a machine slowdown in the middle round", () => {
   const rounds = { RaftKV: [90, 90, 45], Baseline: [100, 50, 50] };
   assertEquals(ratioTo("Baseline", { ...ROW, rounds })?.median, 0.9);
 });
@@ -76,18 +76,18 @@ Deno.test("The table has a column for each system measured, and the ratio to etc
   );
 });
 
-Deno.test("A table marks an aim that the median ratio misses", () => {
+Deno.test("tableOf marks a row whose median ratio misses its target", () => {
   const lines = tableOf([{ ...ROW, aim: 3 }, { ...ROW, aim: 3.5 }, ROW]).split("\n");
   const cells = lines.map((line) => line.split("|").at(-2)!.trim());
   assertEquals(cells.toSpliced(1, 1), ["Aim", "3", "missed: 3.5", ""]);
 });
 
-Deno.test("Figures have three significant digits", () => {
+Deno.test("figure() formats numbers with three significant digits", () => {
   const figures = [16_175, 0.5678, 28, Infinity, undefined].map((value) => figure(value));
   assertEquals(figures, ["16,200", "0.568", "28", "∞", ""]);
 });
 
-Deno.test("It is a tie unless one system wins every round by more than 5%", () => {
+Deno.test("standingTo reports a tie unless one system wins every round by more than 5%", () => {
   const standing = (unit: string, own: number[], baseline: number[]) => {
     const rounds = { RaftKV: own, Baseline: baseline };
     return standingTo("Baseline", { ...ROW, unit, rounds });
@@ -105,7 +105,7 @@ Deno.test("The default baseline is the last release", () => {
   assertEquals(LAST_RELEASE, RELEASES.at(-1));
 });
 
-Deno.test("In four rounds RaftKV and its baseline follow the same systems", () => {
+Deno.test("inTurn orders four rounds so that RaftKV and the baseline run after the same systems equally often", () => {
   for (const others of [[], ["etcd"]]) {
     const turns = [1, 2, 3, 4].flatMap((round) => inTurn(["RaftKV", "Baseline", ...others], round));
     const before = (own: string) =>

@@ -5,7 +5,7 @@ function node(id: number, where: { name?: string; url?: string }, children: numb
   return { id, callFrame: { functionName: where.name ?? "", url: where.url ?? "" }, children };
 }
 
-Deno.test("Time goes to what the code is for; what has no purpose of its own serves its caller's", () => {
+Deno.test("timeByPurpose sums CPU time by category, and counts uncategorized frames under their caller's category", () => {
   const profile: CpuProfile = {
     nodes: [
       node(1, { name: "(root)" }, [2, 3, 6]),

@@ -7,7 +7,7 @@ import { embeddedRows, remoteRows } from "../../bench/denokv/rounds.ts";
 import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 
 Deno.test(
-  "[system] Each store runs each load beside Deno's own",
+  "[system] the Deno KV benchmark gets results from RaftKV and Deno for every embedded and remote workload",
   needs(LINUX, BEFORE_RELEASE),
   async () => {
     const run = { rounds: 1, seconds: 0.01, onStep: () => {} };
@@ -19,7 +19,7 @@ Deno.test(
   },
 );
 
-Deno.test("A row that loses to Deno is shown, and its aim is a ratio to Deno", () => {
+Deno.test("the results table shows a row where RaftKV is slower than Deno, and checks its target ratio to Deno", () => {
   const rates = new Samples();
   rates.add("RaftKV", 40);
   rates.add("Deno", 100);

@@ -17,12 +17,12 @@ function ledgerOf(lines: readonly string[]): LeaseLedger {
   return ledger;
 }
 
-Deno.test("A client of a fleet is registered when it has both a key and a watch", () => {
+Deno.test("LeaseLedger counts a client as registered only when it has both a key and a watch", () => {
   const ledger = ledgerOf(["registered 0 a", "watching 1", "registered 2 c", "watching 2"]);
   assertEquals(ledger.registered, 1);
 });
 
-Deno.test("A lost lease counts once, whether its client or the store tells of it", async () => {
+Deno.test("LeaseLedger counts a lost lease once, whether the client reports it or an audit finds it", async () => {
   const ledger = ledgerOf(["watching 0", "registered 0 a", "watching 1", "registered 1 b"]);
   await ledger.audit(() => Promise.resolve(new Set(["b"])));
   assertEquals([ledger.lost, ledger.registered], [1, 1]);
@@ -30,7 +30,7 @@ Deno.test("A lost lease counts once, whether its client or the store tells of it
   assertEquals([ledger.lost, ledger.registered], [2, 1]);
 });
 
-Deno.test("A key that is written while the store lists its keys is not lost", async () => {
+Deno.test("LeaseLedger does not count a key as lost if it is written during an audit", async () => {
   const ledger = ledgerOf(["watching 0", "registered 0 a"]);
   await ledger.audit(() => {
     for (const line of ["lost 0 a", "registered 0 b"]) ledger.onLine(line);
@@ -39,13 +39,13 @@ Deno.test("A key that is written while the store lists its keys is not lost", as
   assertEquals([ledger.lost, ledger.registered], [1, 1]);
 });
 
-Deno.test("An election misses the aim of an overload, but not that of a restart", () => {
+Deno.test("missesOf counts a leader election as a missed target during overload, but not during a rolling restart", () => {
   const figures = { unregistered: 0, leasesLost: 0, elections: 1, bystanderFailures: 0 };
   assertEquals(missesOf({ event: "overload", figures, remarks: [] }), ["no election"]);
   assertEquals(missesOf({ event: "roll", figures, remarks: [] }), []);
 });
 
-Deno.test("An overload misses its aim by a bystander's failed put, not by the share served", () => {
+Deno.test("missesOf fails an overload run for an unrelated client's failed put, not for a low share of requests served", () => {
   const figures = {
     unregistered: 0,
     leasesLost: 0,
@@ -58,7 +58,7 @@ Deno.test("An overload misses its aim by a bystander's failed put, not by the sh
   ]);
 });
 
-Deno.test("A figure that could not be measured misses its aim", () => {
+Deno.test("missesOf counts an unmeasured (NaN) metric as a missed target", () => {
   const figures: Figures = {
     unregistered: 0,
     leasesLost: 0,
@@ -68,7 +68,7 @@ Deno.test("A figure that could not be measured misses its aim", () => {
   assertEquals(missesOf({ event: "overload", figures, remarks: [] }).length, 2);
 });
 
-Deno.test("A generator is the limit if it never rests, or takes most of a full machine", () => {
+Deno.test("the load generator is flagged as the bottleneck if it is never idle or uses most of a saturated machine", () => {
   const full = {
     ms: 5_000,
     nodeCores: 1.5,
@@ -83,14 +83,14 @@ Deno.test("A generator is the limit if it never rests, or takes most of a full m
   assert(!isLimit({ nodeCores: 0.3, idleShare: 0.6 }));
 });
 
-Deno.test("The events of a fleet run in their order, with those that they depend on", () => {
+Deno.test("--events adds the prerequisite scenarios and puts all of them in run order", () => {
   const options = parseOptions(["--events", "overload,kill"]);
   assert(options !== "help");
   assertEquals(options.events, ["start", "kill", "capacity", "overload"]);
 });
 
 Deno.test(
-  "[system] The bench registers a fleet on slowed nodes, and leaves no file",
+  "[system] the fleet benchmark registers all clients on slowed nodes and leaves no temporary files",
   needs(LINUX, BEFORE_RELEASE),
   async () => {
     using directory = new TemporaryDirectory();

@@ -5,13 +5,13 @@ import { etcdLoads } from "../../bench/isolation/etcd_loads.ts";
 import { METHODS } from "../../server/etcd/protocol/methods.ts";
 import { allLoads } from "../../bench/isolation/loads.ts";
 
-Deno.test("the benchmark of expensive requests needs a case for every operation, and has one", () => {
+Deno.test("the isolation benchmark has a case for every operation, and throws if one is missing", () => {
   assert(allLoads().some(({ name }) => name === "search, HTTP"));
   const { search: _, ...others } = CASES;
   assertThrows(() => allLoads(others), RangeError, '"search"');
 });
 
-Deno.test("the benchmark needs a case for every method of etcd's API, and has one", () => {
+Deno.test("the isolation benchmark has a case for every etcd API method, and throws if one is missing", () => {
   const names = allLoads().map(({ name }) => name);
   for (const method of Object.keys(METHODS)) {
     assert(names.some((name) => name.startsWith(`etcd ${method},`) && name.endsWith("gRPC")));

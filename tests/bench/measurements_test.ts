@@ -5,7 +5,7 @@ import { failover } from "../../bench/compare/outage.ts";
 import { clusterRows } from "../../bench/compare/suite.ts";
 import { fakeNode, fakeSystem } from "./fake_system.ts";
 
-Deno.test("A failover ends with the first write that another node accepts", async () => {
+Deno.test("the failover measurement ends at the first write that another node accepts", async () => {
   let attempts = 0;
   const never = () => new Promise<void>(() => {});
   // Only the third attempt succeeds; the second is never answered.
@@ -18,7 +18,7 @@ Deno.test("A failover ends with the first write that another node accepts", asyn
   assertEquals(leader.calls, ["kill", "start"]);
 });
 
-Deno.test("A silent leader is killed only after another node has accepted a write", async () => {
+Deno.test("the failover measurement kills a paused leader only after another node has accepted a write", async () => {
   const leader = fakeNode("leader");
   const successor = fakeNode(
     "successor",
@@ -28,7 +28,7 @@ Deno.test("A silent leader is killed only after another node has accepted a writ
   assertEquals(leader.calls, ["pause", "accepted", "kill", "start"]);
 });
 
-Deno.test("The writes before memory is measured are the same for all, with compactions", async () => {
+Deno.test("writeSteadily writes distinct keys with 400-byte values, compacts, and rejects if a write fails", async () => {
   const keys: string[] = [];
   const kept: number[] = [];
   const leader = fakeNode("leader", (key, value) => {
@@ -44,7 +44,7 @@ Deno.test("The writes before memory is measured are the same for all, with compa
   await assertRejects(() => writeSteadily(fakeSystem([broken]), 0.01), Error, "full");
 });
 
-Deno.test("A system that falls behind gets all steady writes, but only 64 at once", async () => {
+Deno.test("writeSteadily sends every write to a lagging system, with at most 64 in flight", async () => {
   let [nowMs, sent, inFlight, inFlightMax] = [0, 0, 0, 0];
   const leader = fakeNode("leader", async () => {
     sent += 1;
@@ -63,7 +63,7 @@ Deno.test("A system that falls behind gets all steady writes, but only 64 at onc
   assertEquals({ sent, inFlightMax }, { sent: 2_000, inFlightMax: 64 });
 });
 
-Deno.test("A load with a failed request is discarded with its reason, and the others count", async () => {
+Deno.test("a benchmark round with failed requests is discarded and logged, and the other rounds still count", async () => {
   const steps: string[] = [];
   const result = { rate: 100, p50Ms: 1, p99Ms: 2, generatorCores: 0.5 };
   let loads = 0;

@@ -12,24 +12,28 @@ import { BEFORE_RELEASE, needs, slow } from "../support/needs.ts";
 
 const FOLDER = `${CHECKOUT}/bench`;
 
-Deno.test("[system] Every benchmark loads, and has help", slow, async () => {
-  const names = [...Deno.readDirSync(FOLDER)].map(({ name }) => name).filter((name) =>
-    name.endsWith(".ts")
-  );
-  const sources = names.map((name) => Deno.readTextFileSync(`${FOLDER}/${name}`)).join();
-  const programs = names.filter((name) => !sources.includes(`"./${name}"`));
-  assert(programs.includes("compare.ts"));
-  for (const name of programs) {
-    const { code, stdout, stderr } = await run(Deno.execPath(), ["run", "-qA", name, "--help"], {
-      cwd: FOLDER,
-    });
-    assertEquals([name, code, stderr], [name, 0, ""]);
-    assert(stdout.includes("deno"), `The help of ${name} has no command`);
-  }
-});
+Deno.test(
+  "[system] every benchmark program runs with --help and prints its usage",
+  slow,
+  async () => {
+    const names = [...Deno.readDirSync(FOLDER)].map(({ name }) => name).filter((name) =>
+      name.endsWith(".ts")
+    );
+    const sources = names.map((name) => Deno.readTextFileSync(`${FOLDER}/${name}`)).join();
+    const programs = names.filter((name) => !sources.includes(`"./${name}"`));
+    assert(programs.includes("compare.ts"));
+    for (const name of programs) {
+      const { code, stdout, stderr } = await run(Deno.execPath(), ["run", "-qA", name, "--help"], {
+        cwd: FOLDER,
+      });
+      assertEquals([name, code, stderr], [name, 0, ""]);
+      assert(stdout.includes("deno"), `The help of ${name} has no command`);
+    }
+  },
+);
 
 Deno.test(
-  "[system] The loads of documents reach RaftKV by both protocols, and etcd",
+  "[system] the application benchmark's document workloads get results from RaftKV over both protocols and from etcd",
   needs(ETCD, BEFORE_RELEASE),
   async () => {
     await using site = new InProcessCluster();

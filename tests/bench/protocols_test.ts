@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { putAllCall, putCall, rangeCall, send } from "../../bench/compare/grpc.ts";
 import { GrpcClient } from "../support/harness/protocols/grpc_client.ts";
 
-Deno.test("A call of etcd is a framed message of protocol buffers", () => {
+Deno.test("the benchmark encodes etcd calls as length-prefixed gRPC protobuf messages", () => {
   const put = [0x0a, 1, 0x6b, 0x12, 2, 0x76, 0x76];
   assertEquals([...putCall("k", "vv").body], [0, 0, 0, 0, 7, ...put]);
   assertEquals([...rangeCall("k").body], [0, 0, 0, 0, 3, 0x0a, 1, 0x6b]);
@@ -16,7 +16,7 @@ Deno.test("A call of etcd is a framed message of protocol buffers", () => {
   assertEquals([...putCall("k", "v".repeat(256)).body.subarray(8, 11)], [0x12, 0x80, 0x02]);
 });
 
-Deno.test("A call of etcd fails unless its status is that of success", async () => {
+Deno.test("the benchmark's etcd call rejects unless grpc-status is 0", async () => {
   const statuses = ["0", "14"];
   const server = createServer();
   server.on("stream", (stream) => {

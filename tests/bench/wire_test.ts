@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { setImmediate } from "node:timers/promises";
 import { openWire } from "../../bench/compare/wire.ts";
 
-Deno.test("A request fails if its connection has closed since the last one", async () => {
+Deno.test("a write on a benchmark connection that the server has closed is reported as a failure", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const closed = Promise.withResolvers<void>();
   let failures = 0;

@@ -8,7 +8,7 @@ const FLAGS = [
   { name: "format", value: "NAME", summary: "format of the file" },
 ] as const;
 
-Deno.test("a command can read only the flags that it lists, each in its own way", async () => {
+Deno.test("defineCommand's types reject undeclared flags and mixing up switches with value flags", async () => {
   const described = { name: "try", summary: "Try", flags: FLAGS };
   const command = defineCommand({
     ...described,

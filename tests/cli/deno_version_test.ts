@@ -8,7 +8,7 @@ async function runOn(denoVersion: string, line: string): Promise<string> {
   return `${await run(context)} ${context.stderr.text}`;
 }
 
-Deno.test("a Deno that cannot run a node gets one sentence, before any other error", async () => {
+Deno.test("serve and cluster report a too-old Deno version in one line, before any other error", async () => {
   for (const version of ["1.46.3", "2.6.10"]) {
     for (const line of ["serve --wrong", "cluster --nodes 0"]) {
       assertMatch(await runOn(version, line), /^1 error: Cannot start a node: .* too old; .*\n$/);
@@ -16,13 +16,13 @@ Deno.test("a Deno that cannot run a node gets one sentence, before any other err
   }
 });
 
-Deno.test("an old Deno still runs the other commands, after a warning", async () => {
+Deno.test("on a too-old Deno, commands that start no node still run after a warning", async () => {
   for (const line of ["version", "serve --help"]) {
     assertMatch(await runOn("2.6.10", line), /^0 .*Deno 2\.6\.10 is too old for some commands/);
   }
 });
 
-Deno.test("a Deno with known faults gets a warning only where nodes start", async () => {
+Deno.test("a Deno version with known bugs causes a warning only for commands that start nodes", async () => {
   const warnings = {
     "2.7.0": true,
     "2.9.4": true,

@@ -10,7 +10,7 @@ import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";
 
-Deno.test("every time takes a unit, and counts seconds without one", () =>
+Deno.test("duration flags accept units, and default to seconds", () =>
   withNode(async ({ command }) => {
     for (
       const line of [
@@ -28,14 +28,14 @@ Deno.test("every time takes a unit, and counts seconds without one", () =>
     assertMatch((await command("put a 1 --ttl 1500ms")).stderr, /whole seconds/);
   }));
 
-Deno.test("a negative number is no flag", () =>
+Deno.test("a negative number is parsed as a value, not as a flag", () =>
   withNode(async ({ command }) => {
     assertMatch((await command("increment n --by -3 --min -5")).stdout, /-3/);
     await command("put a -5");
     assertEquals((await command("get a --raw")).stdout.trim(), "-5");
   }));
 
-Deno.test("list cuts long values on a terminal, and only there", () =>
+Deno.test("list truncates long values only on a terminal", () =>
   withNode(async ({ command, kv }) => {
     await kv.put("a", "x".repeat(1_000));
     assertMatch((await command("list", { isTerminal: true })).stdout, /^a = x{74}…\n$/);
@@ -43,7 +43,7 @@ Deno.test("list cuts long values on a terminal, and only there", () =>
     assertMatch((await command("list --json", { isTerminal: true })).stdout, /x{1000}/);
   }));
 
-Deno.test("what other tools call a subcommand leads to its name here", async () => {
+Deno.test("a subcommand name from another tool, such as member ls, gets a did-you-mean suggestion", async () => {
   const meant = {
     "member ls": "list",
     "role remove r": "del",
@@ -55,7 +55,7 @@ Deno.test("what other tools call a subcommand leads to its name here", async () 
   }
 });
 
-Deno.test("restore takes the name of the cluster under both flags", () =>
+Deno.test("snapshot restore accepts --token as an alias of --cluster-name", () =>
   withNode(async ({ command }) => {
     using files = new TemporaryDirectory();
     assertEquals((await command(`snapshot save ${files.path}/b --timeout 2m`)).stderr, "");
@@ -71,7 +71,7 @@ Deno.test("restore takes the name of the cluster under both flags", () =>
     assertEquals(ids.map((id) => id === ids[0]), [true, true, false]);
   }));
 
-Deno.test("an unknown issuer is reported without retries, unless another endpoint works", () =>
+Deno.test("an unknown TLS certificate issuer fails without retries, unless another endpoint works", () =>
   withNode(async ({ command, env }) => {
     await using site = new InProcessCluster();
     const { url } = await site.start(site.tls);
@@ -91,7 +91,7 @@ Deno.test("an unknown issuer is reported without retries, unless another endpoin
     assertEquals((await command(`put a 1 --endpoints ${url},${env.RAFTKV_ENDPOINTS}`)).code, 0);
   }));
 
-Deno.test("a node whose port is taken leaves no directory", async () => {
+Deno.test("serve leaves no data directory behind if its port is in use", async () => {
   using files = new TemporaryDirectory();
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { stderr } = await raftkv([
@@ -105,7 +105,7 @@ Deno.test("a node whose port is taken leaves no directory", async () => {
   assertEquals([...Deno.readDirSync(files.path)], []);
 });
 
-Deno.test("the directory of a cluster takes no further nodes, and is not that of a node", async () => {
+Deno.test("cluster rejects a different set of nodes for an existing directory, and wal rejects a cluster's directory", async () => {
   await using site = new InProcessCluster();
   const data = site.path("cluster");
   const node = await site.start({ data: `${data}/n1` });
@@ -124,7 +124,7 @@ Deno.test("the directory of a cluster takes no further nodes, and is not that of
   );
 });
 
-Deno.test("del takes several keys, and prefixes that are not empty", () =>
+Deno.test("del accepts several keys or prefixes, but rejects an empty prefix", () =>
   withNode(async ({ command, kv }) => {
     for (const key of ["a", "ab", "b", "c/1", "c/2"]) await kv.put(key, 1);
     assertMatch((await command("del a b a none")).stdout, /^deleted 2 keys/);
@@ -134,7 +134,7 @@ Deno.test("del takes several keys, and prefixes that are not empty", () =>
     assertEquals((await command("list")).stdout, "ab = 1\n");
   }));
 
-Deno.test("a new member may be named without a scheme", async () => {
+Deno.test("member add accepts an address without a URL scheme", async () => {
   using ports = new Ports();
   await using site = new InProcessCluster();
   const { host } = new URL((await site.start()).url);
@@ -148,7 +148,7 @@ Deno.test("a new member may be named without a scheme", async () => {
   assertMatch(stdout + stderr, /^added \S+ at http:/);
 });
 
-Deno.test("Ctrl-C in a backup says how far it came and leaves no file", async () => {
+Deno.test("Ctrl-C during snapshot save reports the bytes received and leaves no file", async () => {
   using files = new TemporaryDirectory();
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
@@ -171,6 +171,6 @@ Deno.test("Ctrl-C in a backup says how far it came and leaves no file", async ()
   assertEquals([...Deno.readDirSync(files.path)], []);
 });
 
-Deno.test("a refused connection is recognized in any language of Windows", () => {
+Deno.test("saysRefused recognizes a localized Windows connection-refused message by its error number", () => {
   assertEquals(["verweigert (os error 10061)", "(os error 10060)"].map(saysRefused), [true, false]);
 });

@@ -5,7 +5,7 @@ import { killTree } from "../../cli/child/kill_tree.ts";
 
 const start = (code: string) => new Deno.Command(Deno.execPath(), { args: ["eval", code] }).spawn();
 
-Deno.test("the program is killed even if its tree cannot be", async () => {
+Deno.test("killTree kills the child process even if taskkill fails", async () => {
   const child = start("setTimeout(() => {}, 60_000)");
   const ids: number[] = [];
   killTree(child, (pid) => {
@@ -15,7 +15,7 @@ Deno.test("the program is killed even if its tree cannot be", async () => {
   assertEquals([(await child.status).success, ids], [false, [child.pid]]);
 });
 
-Deno.test("nothing is killed by the id of a program that has ended", async () => {
+Deno.test("killTree does not kill by the pid of a child that has already exited", async () => {
   const child = start("0");
   await child.status;
   const ids: number[] = [];

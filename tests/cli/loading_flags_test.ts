@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { loadingFlagsOf } from "../../cli/loading_flags.ts";
 
-Deno.test("nodes get the flags that choose modules, and no permission or debugger", () => {
+Deno.test("loadingFlagsOf keeps Deno's module resolution flags and drops permission and debugger flags", () => {
   const cases = {
     "run -A --config a.json --inspect --v8-flags=--a": ["--config=a.json"],
     "-A --min-dep-age 0 --no-config": ["--min-dep-age=0", "--no-config"],

@@ -6,7 +6,7 @@ import { IS_WINDOWS } from "../support/windows.ts";
 const grantsFor = (dataDir: string) =>
   nodePermissions(dataDir).filter((flag) => /^--allow-(?:read|write)=/.test(flag));
 
-Deno.test("a node may touch its data directory, and what it takes to make it", async () => {
+Deno.test("nodePermissions grants read and write access to the data directory, or to the parents needed to create it", async () => {
   const directory = await Deno.realPath(await Deno.makeTempDir());
   try {
     assertEquals(grantsFor(directory), [`--allow-read=${directory}`, `--allow-write=${directory}`]);
@@ -19,7 +19,7 @@ Deno.test("a node may touch its data directory, and what it takes to make it", a
   }
 });
 
-Deno.test("a data directory that nobody can look at is left to the node to report", async () => {
+Deno.test("nodePermissions does not throw for a data directory path that cannot be inspected", async () => {
   const file = await Deno.realPath(await Deno.makeTempFile());
   try {
     const dataDir = join(file, "data");
@@ -31,7 +31,7 @@ Deno.test("a data directory that nobody can look at is left to the node to repor
   }
 });
 
-Deno.test("a node has the flags of V8 that the user chose, else its own", async () => {
+Deno.test("a node gets default V8 flags unless DENO_V8_FLAGS is set", async () => {
   const program = new URL("../../cli/program.ts", import.meta.url).href;
   const code = `import { nodeInvocation } from "${program}";
     console.log(nodeInvocation("main.ts", { dataDir: "data", args: [] }).args.join(" "));`;
@@ -50,7 +50,7 @@ Deno.test("a node has the flags of V8 that the user chose, else its own", async 
   assertEquals(chosen.includes("v8-flags"), false);
 });
 
-Deno.test("a node may also write to its directory of backups", () => {
+Deno.test("nodePermissions also grants write access to the backup directory", () => {
   const [data, backups] = [Deno.cwd(), import.meta.dirname!];
   const flag = nodePermissions(data, backups).find((each) => each.startsWith("--allow-write"));
   assertEquals(flag, `--allow-write=${data},${backups}`);

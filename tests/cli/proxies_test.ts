@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { proxyHint } from "../../cli/connect/proxies.ts";
 
-Deno.test("the hint names a proxy just if NO_PROXY does not cover the host", () => {
+Deno.test("proxyHint names the proxy only if NO_PROXY does not cover the host", () => {
   const rows = [
     ["*", "n1.test", false],
     ["a, .test", "n1.test", false],

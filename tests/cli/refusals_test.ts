@@ -18,7 +18,7 @@ const REFUSED: readonly (readonly [line: string, code: number, says: RegExp])[] 
   ["status --node 8001", 2, /as in localhost:8001/],
 ];
 
-Deno.test("everyday mistakes are told their subject and a way out", () =>
+Deno.test("error messages for common mistakes name what failed and suggest a fix", () =>
   withNode(async ({ command }) => {
     await command("put hits 1");
     for (const [line, code, says] of REFUSED) {
@@ -28,7 +28,7 @@ Deno.test("everyday mistakes are told their subject and a way out", () =>
     }
   }));
 
-Deno.test("the commands that remedies name exist", async () => {
+Deno.test("every raftkv command suggested in an error remedy exists", async () => {
   for (const remedy of Object.values(REMEDIES)) {
     for (const [line] of remedy.matchAll(/raftkv (?:(?:auth|lease|member|role|token) )?[a-z]+/g)) {
       await parseCommandLine(line).catch(({ message }) => assertMatch(message, /^Too few/, line));
@@ -36,7 +36,7 @@ Deno.test("the commands that remedies name exist", async () => {
   }
 });
 
-Deno.test("leases are listed with times and keys, and as ids into a pipe", () =>
+Deno.test("lease list shows remaining time and keys on a terminal, and only ids in a pipe", () =>
   withNode(async ({ kv, command }) => {
     const [lease, idle] = [await kv.lease({ ttl: 600 }), await kv.lease({ ttl: 900 })];
     for (const key of ["a", "b"]) await kv.put(key, 1, { lease });

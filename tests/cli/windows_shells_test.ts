@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import { shellsOf } from "../../cli/commands/cluster/shells.ts";
 import { withNode } from "./in_process_node.ts";
 
-Deno.test("the lines to paste fit the shells of the system", () => {
+Deno.test("shellsOf gives curl, quoting and variable syntax for POSIX shells, cmd and PowerShell", () => {
   const linesOn = (os: typeof Deno.build.os) =>
     shellsOf(os).map(({ curl, quote, assign }) => [curl, quote('{"a": 1}'), assign("A", "b,c")]);
   assertEquals(linesOn("darwin"), [["curl", `'{"a": 1}'`, "export A=b,c"]]);
@@ -14,7 +14,7 @@ Deno.test("the lines to paste fit the shells of the system", () => {
   ]);
 });
 
-Deno.test("only a program without its -- gets the hint about PowerShell", () =>
+Deno.test("the PowerShell hint about quoting -- appears only if a program is given without --", () =>
   withNode(async ({ command }) => {
     const lines = {
       "run a/ node app.js": true,
@@ -35,7 +35,7 @@ Deno.test("only a program without its -- gets the hint about PowerShell", () =>
     }
   }));
 
-Deno.test("only JSON that has lost its quotes is blamed on a shell", () =>
+Deno.test("an invalid JSON error suggests shell quoting only if the JSON has lost its quotes", () =>
   withNode(async ({ command, env }) => {
     const bodies = { "'{value:": true, "{value:RaftKV}": true, '{"value":RaftKV}': false };
     for (const [body, isHinted] of Object.entries(bodies)) {

@@ -14,7 +14,7 @@ async function copyOf(path: string) {
 const DIGITS = "1285704473650888702";
 
 Deno.test(
-  "a client takes the values of another copy, which recognizes its errors",
+  "raw values and errors are recognized across two bundled copies of the client library",
   heavy,
   async () => {
     const other: typeof own = await copyOf("mod.ts");
@@ -42,14 +42,14 @@ Deno.test(
   },
 );
 
-Deno.test("JSON that looks like a raw value is stored as it is", async () => {
+Deno.test("a plain object that imitates a RawValue is stored as ordinary JSON", async () => {
   await using kv = await RaftKV.open({ timeoutMs: 60_000 });
   const text = '{"json":"1","raftkv.RawValue":true,"Symbol(raftkv.RawValue)":true}';
   await kv.put("a", JSON.parse(text));
   assertEquals((await kv.get("a"))?.raw.json, text);
 });
 
-Deno.test("the counters and the versionstamp of Deno KV belong to every copy", async () => {
+Deno.test("KvU64 and COMMIT_VERSIONSTAMP are recognized across copies of their modules", async () => {
   const copiesOf = (file: string) =>
     Promise.all([1, 2].map((copy) => import(`../../client/denokv/${file}?${copy}`)));
   const [first, second] = await copiesOf("kv_u64.ts");

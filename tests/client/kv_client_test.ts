@@ -23,7 +23,7 @@ async function served(work: (cluster: FakeCluster) => Promise<void>): Promise<vo
   }
 }
 
-Deno.test("a failure of a newer server counts for what it says of itself", async () => {
+Deno.test("an unknown error code is retried if the response marks it as retryable", async () => {
   const cluster = new FakeCluster();
   const error = {
     code: "of_tomorrow",
@@ -39,7 +39,7 @@ Deno.test("a failure of a newer server counts for what it says of itself", async
   assertEquals(failures, 2);
 });
 
-Deno.test("put, get and delete go to the server and back", () =>
+Deno.test("put, get and delete work against an HTTP server", () =>
   served(async (cluster) => {
     await using kv = connect({ endpoints: cluster.urls });
     const written = await kv.put("db.host", "postgres.internal");
@@ -64,7 +64,7 @@ Deno.test("any text can be a key and any JSON a value", () =>
     }
   }));
 
-Deno.test("keys that no request can carry are refused before anything is sent", async () => {
+Deno.test("an empty key or one with a lone surrogate is rejected before any request is sent", async () => {
   const cluster = new FakeCluster();
   await using kv = connect({ endpoints: cluster.urls, fetch: cluster.fetch });
   for (const key of ["", "\ud800"]) {
@@ -99,7 +99,7 @@ Deno.test("a value that JSON cannot express is a TypeError, and nothing is sent"
   assertEquals(cluster.applied, []);
 });
 
-Deno.test("what JSON leaves out or writes as a text is stored so", async () => {
+Deno.test("put stores dates and undefined as JSON.stringify does", async () => {
   const cluster = new FakeCluster();
   await using kv = connect({ endpoints: cluster.urls, fetch: cluster.fetch });
   const value: unknown = { at: new Date(0), left: undefined, list: [undefined, null], none: {} };
@@ -113,7 +113,7 @@ interface User {
   readonly friends?: readonly User[];
 }
 
-Deno.test("a value may have an interface for its type, wherever one is taken", async () => {
+Deno.test("put, update and conditions accept a value whose TypeScript type is an interface", async () => {
   const cluster = new FakeCluster();
   await using kv = connect({ endpoints: cluster.urls, fetch: cluster.fetch });
   const user: User = { name: "Ada", friends: [{ name: "Bob" }] };
@@ -124,7 +124,7 @@ Deno.test("a value may have an interface for its type, wherever one is taken", a
   assertEquals(when("a").value("=", user).json["value"], user);
 });
 
-Deno.test("a condition that was forgotten is a TypeError, and nothing is written", async () => {
+Deno.test("an undefined or malformed condition, prefix or lease is a TypeError, and nothing is sent", async () => {
   const cluster = new FakeCluster();
   await using kv = connect({ endpoints: cluster.urls, fetch: cluster.fetch });
   const entries = new Map<string, KeyValueJson>();
@@ -144,7 +144,7 @@ Deno.test("a condition that was forgotten is a TypeError, and nothing is written
   assertEquals(cluster.arrivals, []);
 });
 
-Deno.test("a value that is changed while it is being written is written as it was", async () => {
+Deno.test("put stores the value as of the call, even if the object is mutated afterwards", async () => {
   const cluster = new FakeCluster();
   await using kv = connect({ endpoints: cluster.urls, fetch: cluster.fetch });
   const value = { count: 1 };
@@ -154,7 +154,7 @@ Deno.test("a value that is changed while it is being written is written as it wa
   assertEquals(cluster.store.get("a")?.value, { count: 1 });
 });
 
-Deno.test("a list goes through all pages, and a page can be asked for by itself", () =>
+Deno.test("list iterates over all pages, and listPage fetches one page by cursor", () =>
   served(async (cluster) => {
     await using kv = connect({ endpoints: cluster.urls });
     const keys = ["a/1", "a/2", "a/3", "a/4", "a/5", "b/1"];
@@ -167,7 +167,7 @@ Deno.test("a list goes through all pages, and a page can be asked for by itself"
     assertEquals([rest.items.map((each) => each.key), rest.cursor], [["a/5", "b/1"], null]);
   }));
 
-Deno.test("a list ends after as many entries as are wanted, whatever the size of its pages", async () => {
+Deno.test("list stops after maxItems entries, whatever the page size", async () => {
   const cluster = new FakeCluster();
   await using kv = connect({ endpoints: cluster.urls, fetch: cluster.fetch, discover: false });
   for (const key of ["a", "b", "c", "d", "e"]) await kv.put(key, key);
@@ -184,7 +184,7 @@ Deno.test("a list ends after as many entries as are wanted, whatever the size of
   assertEquals((await kv.listPage({ pageSize: 4 })).items.length, 4);
 });
 
-Deno.test("a time that is no number is refused, and not waited for", async () => {
+Deno.test("a timeoutMs of NaN is a RangeError, and nothing is sent", async () => {
   const cluster = new FakeCluster();
   const options = { endpoints: cluster.urls, fetch: cluster.fetch };
   assertThrows(() => connect({ ...options, timeoutMs: NaN }), RangeError, "timeoutMs is NaN");
@@ -195,7 +195,7 @@ Deno.test("a time that is no number is refused, and not waited for", async () =>
   assertEquals(cluster.arrivals, []);
 });
 
-Deno.test("a list that is left early asks for no further page", async () => {
+Deno.test("breaking out of a list loop fetches no further page", async () => {
   const cluster = new FakeCluster();
   await using kv = connect({ endpoints: cluster.urls, fetch: cluster.fetch, discover: false });
   for (const key of ["a", "b", "c", "d"]) await kv.put(key, key);
@@ -204,7 +204,7 @@ Deno.test("a list that is left early asks for no further page", async () => {
   assertEquals(cluster.arrivals.length, 1);
 });
 
-Deno.test("status, leader and health say what the node says", () =>
+Deno.test("status, leader and health return what the node reports", () =>
   served(async (cluster) => {
     await using kv = connect({ endpoints: cluster.urls, random: () => 0 });
     const status = await kv.status();
@@ -216,7 +216,7 @@ Deno.test("status, leader and health say what the node says", () =>
     assertEquals([health.status, health.reason], ["unavailable", "No leader for 5 s"]);
   }));
 
-Deno.test("reads say which consistency they want, and how long the server has", async () => {
+Deno.test("get sends its consistency and a server timeout as query parameters", async () => {
   const cluster = new FakeCluster();
   const time = new VirtualTime();
   const { fetch, urls: [endpoint = ""] } = cluster;
@@ -228,7 +228,7 @@ Deno.test("reads say which consistency they want, and how long the server has", 
   assertEquals(cluster.arrivals.at(-1)?.query.get("timeout"), "60000ms", "the server's own limit");
 });
 
-Deno.test("an answer of another shape is refused, with the write's outcome unknown", async () => {
+Deno.test("a malformed response to put fails as unrecognized: outcome unknown for 200, not_applied for 403", async () => {
   const cluster = new FakeCluster();
   const { fetch, urls: endpoints } = cluster;
   await using kv = connect({ endpoints, fetch, fetchOnce: fetch, discover: false });

@@ -31,7 +31,7 @@ async function useEachMethod(kv: Client): Promise<void> {
 }
 
 for (const [way, options] of [["a WebSocket", {}], ["HTTP", { webSocket: false }]] as const) {
-  Deno.test(`a client browses the store and operates a node over ${way}`, async () => {
+  Deno.test(`the client's browsing and node admin methods work over ${way}`, async () => {
     await using site = new InProcessCluster();
     await using kv = connect({ endpoints: [(await site.start()).url], ...options });
     await useEachMethod(kv);
@@ -39,13 +39,13 @@ for (const [way, options] of [["a WebSocket", {}], ["HTTP", { webSocket: false }
   });
 }
 
-Deno.test("an embedded store browses itself and operates its node", async () => {
+Deno.test("the browsing and node admin methods work on an embedded store", async () => {
   await using site = new InProcessCluster();
   await using kv = await RaftKV.open({ directory: site.path("embedded") });
   await useEachMethod(kv);
 });
 
-Deno.test("every request keeps the path of its endpoint", async () => {
+Deno.test("every request keeps the path prefix of the endpoint's URL", async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   const endpoint = "http://localhost/apps/store";
@@ -63,7 +63,7 @@ Deno.test("every request keeps the path of its endpoint", async () => {
   assertEquals(urls.filter((url) => !url.startsWith(`${endpoint}/`)), []);
 });
 
-Deno.test("a backup fails, and its connection ends, with the signal or the client", async () => {
+Deno.test("aborting the signal or closing the client fails a backup stream and cancels its response", async () => {
   for (const how of ["abort", "close"]) {
     const { promise: cancelled, resolve: cancel } = Promise.withResolvers<void>();
     const headers = { "content-type": "application/octet-stream" };
@@ -77,7 +77,7 @@ Deno.test("a backup fails, and its connection ends, with the signal or the clien
   }
 });
 
-Deno.test("revision 0 as a condition means a missing key, for bytes and JSON alike", async () => {
+Deno.test("ifUnchanged with modRevision 0 requires a missing key, for binary and JSON values", async () => {
   await using kv = await RaftKV.open();
   for (const [key, value] of Object.entries({ bytes: new Uint8Array([255]), json: 1 })) {
     const put = () => outcomeOf(kv.put(key, value, { ifUnchanged: { modRevision: 0 } }));
@@ -85,7 +85,7 @@ Deno.test("revision 0 as a condition means a missing key, for bytes and JSON ali
   }
 });
 
-Deno.test("a response may have new fields and choices, but no missing or mistyped ones", () => {
+Deno.test("hasShape accepts unknown response fields and enum values, but no missing or mistyped fields", () => {
   const member = { id: "n1", url: "", role: "voter" };
   assert(hasShape([member, { ...member, role: "witness", zone: "a" }], "Member[]"));
   for (const wrong of [{ id: undefined }, { id: 1 }, { role: null }, { replaces: null }]) {
@@ -97,7 +97,7 @@ Deno.test("a response may have new fields and choices, but no missing or mistype
   assert(!hasShape({ type: "other", revision: 1 }, "WatchMessage"));
 });
 
-Deno.test("the null that ends a folder's pages is refused as a start, not sent as a string", async () => {
+Deno.test("folder() rejects startAfter: null with a TypeError", async () => {
   const fetch = () => Promise.resolve(Response.json({}));
   await using kv = connect({ endpoints: ["http://n1.test"], fetch });
   await assertRejects(() => kv.folder({ startAfter: null as never }), TypeError, "startAfter");

@@ -27,22 +27,26 @@ async function useUpRevision(url: string): Promise<void> {
 }
 
 for (const release of RELEASES) {
-  Deno.test(`every command and flag of ${release} is understood`, async () => {
+  Deno.test(`every CLI command and flag of release ${release} still parses`, async () => {
     const lines = await Deno.readTextFile(promisedBy(release, "command_lines.txt"));
     for (const line of lines.trimEnd().split("\n")) await parseCommandLine(line);
   });
 
-  Deno.test(`commands end and print as in ${release}, and may tell more`, heavy, async () => {
-    const recorded = await Deno.readTextFile(promisedBy(release, "commands.ndjson"));
-    const hasOldImport = isBefore(release, FOURTH_RELEASE);
-    const all = readNotedCommands(hasOldImport ? corrected(recorded) : recorded);
-    assertGreater(all.length, 40);
-    await using cluster = await Cluster.start([], { size: 1 });
-    const node = await cluster.leader();
-    for (const noted of all) {
-      await assertRunsAsNoted(node.url, noted);
-      const hasImported = noted.line.args[0] === "import" && noted.code === 0;
-      if (hasOldImport && hasImported) await useUpRevision(node.url);
-    }
-  });
+  Deno.test(
+    `CLI commands keep the exit codes and output of release ${release}, apart from additions`,
+    heavy,
+    async () => {
+      const recorded = await Deno.readTextFile(promisedBy(release, "commands.ndjson"));
+      const hasOldImport = isBefore(release, FOURTH_RELEASE);
+      const all = readNotedCommands(hasOldImport ? corrected(recorded) : recorded);
+      assertGreater(all.length, 40);
+      await using cluster = await Cluster.start([], { size: 1 });
+      const node = await cluster.leader();
+      for (const noted of all) {
+        await assertRunsAsNoted(node.url, noted);
+        const hasImported = noted.line.args[0] === "import" && noted.code === 0;
+        if (hasOldImport && hasImported) await useUpRevision(node.url);
+      }
+    },
+  );
 }

@@ -22,7 +22,7 @@ const PROMISED_NAMES: Readonly<Record<string, string>> = {
 
 const EXPORTED: Readonly<Record<string, unknown>> = root;
 
-Deno.test("the root exports each error that a documented call throws", () => {
+Deno.test("the root module exports every error class that a @throws tag of the public API names", () => {
   const thrown = DOCUMENTING.flatMap((path) => {
     const text = Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url));
     return Array.from(text.matchAll(/@throws \{(\w+)\}/g), ([, name = ""]) => name);
@@ -30,7 +30,7 @@ Deno.test("the root exports each error that a documented call throws", () => {
   assertEquals(thrown.filter((name) => !(name in EXPORTED || name in globalThis)), []);
 });
 
-Deno.test("each error of the root has the name of its class", () => {
+Deno.test("each exported error's name property is its class name, or the name from earlier releases", () => {
   const argumentsOf: Readonly<Record<string, readonly unknown[]>> = {
     ApiError: ["timeout"],
     IdentityMismatchError: [{ expected: {}, found: {} }],
@@ -47,7 +47,7 @@ Deno.test("each error of the root has the name of its class", () => {
   }
 });
 
-Deno.test("a command of a closed state machine fails with the root's ApiError", async () => {
+Deno.test("propose on a closed state machine rejects with the exported ApiError", async () => {
   const machine = await root.RaftKV.openMachine(root.defineStateMachine({
     initial: () => 0,
     apply: (sum, amount: number) => ({ state: sum + amount, result: null }),

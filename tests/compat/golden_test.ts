@@ -27,7 +27,8 @@ for (const format of GOLDEN_SETS) {
   const options = format.endsWith(RELEASES.at(-1)!) ? heavy : slow;
 
   Deno.test(
-    options.prefix + `${format}: three members' directories go on as the cluster that they were`,
+    options.prefix +
+      `${format}: data directories written by an earlier release start as a cluster with the same data`,
     options,
     async () => {
       using _ports = await goldenPorts();
@@ -43,7 +44,8 @@ for (const format of GOLDEN_SETS) {
   );
 
   Deno.test(
-    options.prefix + `${format}: a backup begins a new cluster with all that was in it`,
+    options.prefix +
+      `${format}: a backup written by an earlier release restores into a new cluster with the same data`,
     options,
     async () => {
       using ports = new Ports();

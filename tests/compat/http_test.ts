@@ -30,12 +30,16 @@ const PASSING = [
 ];
 
 for (const release of RELEASES) {
-  Deno.test(`every route answers as ${release} did, and may tell more`, heavy, async () => {
-    const text = await Deno.readTextFile(promisedBy(release, "http.ndjson"));
-    const all = readNoted(text);
-    assertGreater(all.length, 80);
-    await using cluster = await Cluster.start([], { size: 1 });
-    const node = await cluster.leader();
-    for (const noted of all) await assertAsNoted(node.url, { ...noted, passing: PASSING });
-  });
+  Deno.test(
+    `every HTTP route responds as in release ${release}, apart from additions`,
+    heavy,
+    async () => {
+      const text = await Deno.readTextFile(promisedBy(release, "http.ndjson"));
+      const all = readNoted(text);
+      assertGreater(all.length, 80);
+      await using cluster = await Cluster.start([], { size: 1 });
+      const node = await cluster.leader();
+      for (const noted of all) await assertAsNoted(node.url, { ...noted, passing: PASSING });
+    },
+  );
 }

@@ -76,7 +76,7 @@ class OldProgram implements AsyncDisposable {
 const LARGE = "x".repeat(400_000);
 
 Deno.test(
-  "[system] a machine's cluster is upgraded node by node under writes, and then refuses the old release",
+  "[system] a custom state machine's cluster survives a rolling upgrade, after which the old release cannot start",
   needs(historyOf(THIRD_RELEASE)),
   () => withRelease(THIRD_RELEASE, ({ directory }) => upgradeFrom(directory)),
 );

@@ -87,7 +87,7 @@ async function outputIn(cwd: string | URL): Promise<string> {
 }
 
 Deno.test(
-  "[system] an earlier release writes the same snapshots, and gives each entry the same effect",
+  "[system] custom state machines give the same snapshots, results and hashes as in an earlier release",
   needs(historyOf(FOURTH_RELEASE)),
   () =>
     withRelease(FOURTH_RELEASE, async ({ directory }) => {

@@ -12,7 +12,7 @@ const PAGES = ["docs/monitoring.md", "docs/reference.md"];
 // The first release has no metrics.
 for (const release of RELEASES.slice(1)) {
   Deno.test(
-    `[system] the metrics of ${release} are still served`,
+    `[system] every metric documented in release ${release} is still in the metrics reference`,
     needs(historyOf(release)),
     async () => {
       const args = ["-C", CHECKOUT, "grep", "-h", "_", release, "--", ...PAGES];

@@ -9,7 +9,7 @@ import { FIRST_RELEASE, historyOf, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
 
 Deno.test(
-  "[system] a node that moves is found by peers of the first release, though its id is the greatest",
+  "[system] first-release peers reconnect to the highest-id node after it upgrades and changes its address",
   needs(historyOf(FIRST_RELEASE)),
   () => withRelease(FIRST_RELEASE, ({ main }) => move(main)),
 );

@@ -37,7 +37,7 @@ Deno.test("every exported name of an earlier release is still exported", async (
   assertEquals(missing, []);
 });
 
-Deno.test("no name is exported unless it is listed", async () => {
+Deno.test("every public export is listed in a names.txt file", async () => {
   const added: string[] = [];
   for (const [specifier, names] of await exportedNames()) {
     const listed = PROMISED.filter((each) => each.specifier === specifier)
@@ -51,7 +51,7 @@ Deno.test("no name is exported unless it is listed", async () => {
   );
 });
 
-Deno.test("deno doc shows the root's low-level names as deprecated, and only there", async () => {
+Deno.test("deno doc marks low-level names as deprecated in the root module, but not in @raftkv/server", async () => {
   const root = (await documentedSymbols(["@raftkv/raftkv"])).get("@raftkv/raftkv") ?? [];
   const server = (await publicSymbols()).get("@raftkv/server") ?? [];
   const deprecated = new Set(root.filter(isDeprecated).map(({ name }) => name));

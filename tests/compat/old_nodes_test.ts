@@ -14,7 +14,7 @@ import { needs } from "../support/needs.ts";
 import { EIGHTH_RELEASE, historyOf, withRelease } from "./release.ts";
 
 Deno.test(
-  `[system] the contract, Deno KV and its queue work at nodes of ${EIGHTH_RELEASE}`,
+  `[system] today's client passes the contract suite and Deno KV checks against nodes of ${EIGHTH_RELEASE}`,
   needs(historyOf(EIGHTH_RELEASE)),
   (t) =>
     withRelease(EIGHTH_RELEASE, async ({ main }) => {

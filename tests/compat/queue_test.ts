@@ -23,7 +23,7 @@ console.log(got.map((value) => typeof value).sort().join());
 `;
 
 Deno.test(
-  "[system] messages that a listener of the last release has given up are shown, and reach one again",
+  "[system] raftkv queue shows and retries messages that an earlier release's listener failed",
   needs(historyOf(THIRD_RELEASE)),
   () =>
     withRelease(THIRD_RELEASE, ({ directory }) =>

@@ -11,7 +11,7 @@ import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { GOLDEN, GOLDEN_SETS, unpack, unpackFile } from "./golden_set.ts";
 
 for (const name of GOLDEN_SETS) {
-  Deno.test(`${name}: the log gives the state that it gave then, with or without a snapshot`, async () => {
+  Deno.test(`${name}: replaying an earlier release's log gives the recorded state, with or without a snapshot`, async () => {
     using directory = new TemporaryDirectory();
     const set = fileURLToPath(new URL(name, GOLDEN));
     const [dataDir, backup] = [`${directory.path}/n2`, `${directory.path}/backup`];

@@ -17,7 +17,7 @@ const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];
 for (const release of RELEASES) {
   const isInGate = release === RELEASES[0] || release === RELEASES.at(-1);
   Deno.test(
-    `[system] nodes of ${release} are upgraded one by one, and no write is lost or done twice`,
+    `[system] a rolling upgrade from release ${release} loses and duplicates no write`,
     needs(historyOf(release), ...isInGate ? [] : [BEFORE_RELEASE]),
     () => withRelease(release, ({ main }) => upgrade(main, release)),
   );

@@ -36,14 +36,14 @@ const CASES: Readonly<Record<string, Case>> = {
       secret: SECRET[3],
     },
   },
-  "a node that takes another's place": {
+  "a node that replaces another": {
     settings: [
       ["join", "RAFTKV_JOIN", "join", "http://a.test:1,http://b.test:1"],
       ["replaces", "RAFTKV_REPLACES", "replaces", "n3"],
     ],
     config: { join: ["http://a.test:1", "http://b.test:1"], replaces: "n3" },
   },
-  "its times, bounds and pages": {
+  "timeouts, limits and CORS origins": {
     settings: [
       ["cors-origin", "RAFTKV_CORS_ORIGIN", "corsOrigin", "https://a.test,http://b.test"],
       ["heartbeat-ms", "RAFTKV_HEARTBEAT_MS", "heartbeatMs", "50"],
@@ -94,7 +94,7 @@ const CASES: Readonly<Record<string, Case>> = {
 const NOTHING = { flags: {}, env: {}, file: null };
 
 for (const [name, { settings, config }] of Object.entries(CASES)) {
-  Deno.test(`flags, variables and file of the first release still say of a node: ${name}`, () => {
+  Deno.test(`the first release's flags, environment variables and config file still configure ${name}`, () => {
     const texts = (place: 0 | 1 | 2) =>
       Object.fromEntries(settings.map((setting) => [setting[place], setting[3]]));
     const secret = settings.includes(SECRET) ? { [SECRET[1]]: SECRET[3] } : {};
@@ -111,7 +111,7 @@ for (const [name, { settings, config }] of Object.entries(CASES)) {
   });
 }
 
-Deno.test("a file of the first release may write numbers as numbers", () => {
+Deno.test("a config file in the first release's format may give numeric settings as JSON numbers", () => {
   const file = { path: "node.json", text: '{"heartbeatMs": 50, "connectionsMax": 11}' };
   const { timing, limits } = loadNodeConfig({ ...NOTHING, file });
   assertEquals([timing.heartbeatMs, limits.connectionsMax], [50, 11]);

@@ -16,7 +16,7 @@ const VALUE = "v".repeat(MIB / 2);
 
 for (const release of RELEASES) {
   Deno.test(
-    `[system] a store of ${release} that exceeds the new default quota takes writes throughout the upgrade`,
+    `[system] a store of release ${release} larger than the new default quota accepts writes during the upgrade`,
     needs(historyOf(release), ...release === RELEASES[0] ? [] : [BEFORE_RELEASE]),
     () => withRelease(release, ({ main }) => upgrade(main)),
   );

@@ -11,7 +11,7 @@ import { compile } from "./types/compiler.ts";
 import { type Exception, EXCEPTIONS } from "./types/exceptions.ts";
 
 Deno.test(
-  "[system] the types of earlier releases fit today's",
+  "[system] today's public types are backward compatible with those of earlier releases",
   needs(...RELEASES.map(historyOf)),
   async (t) => {
     const today = readTree(new URL("../../", import.meta.url));

@@ -40,45 +40,49 @@ import { heavy } from "../support/heavy.ts";
 const N1 = "n1" as NodeId;
 const N2 = "n2" as NodeId;
 
-Deno.test("client: keys, with every option and every field of the answers", heavy, async () => {
-  await using kv = await RaftKV.open();
-  const written: {
-    key: string;
-    createRevision: number;
-    modRevision: number;
-    version: number;
-    revision: number;
-  } = await kv.put("a", { any: ["JSON", null] }, { ttl: 60, ifRevision: null, timeoutMs: 5_000 });
-  const { modRevision } = await kv.put("a", "text", { ifRevision: written.modRevision });
-  const refused = await assertRejects(() => kv.put("a", 1, { ifRevision: 1 }), KvError);
-  const failure: { code: string; retryable: boolean; outcome: string } = refused;
-  assertEquals(failure.code, "precondition_failed");
-  assertEquals([failure.retryable, failure.outcome], [false, "not_applied"]);
+Deno.test(
+  "first-release usage still works: client key operations with their options and result fields",
+  heavy,
+  async () => {
+    await using kv = await RaftKV.open();
+    const written: {
+      key: string;
+      createRevision: number;
+      modRevision: number;
+      version: number;
+      revision: number;
+    } = await kv.put("a", { any: ["JSON", null] }, { ttl: 60, ifRevision: null, timeoutMs: 5_000 });
+    const { modRevision } = await kv.put("a", "text", { ifRevision: written.modRevision });
+    const refused = await assertRejects(() => kv.put("a", 1, { ifRevision: 1 }), KvError);
+    const failure: { code: string; retryable: boolean; outcome: string } = refused;
+    assertEquals(failure.code, "precondition_failed");
+    assertEquals([failure.retryable, failure.outcome], [false, "not_applied"]);
 
-  const found = await kv.get<string>("a", { consistency: "stale", revision: modRevision });
-  const value: string | undefined = found?.value;
-  assertEquals([value, found?.version, found?.revision], ["text", 2, modRevision]);
-  await kv.put("bytes", Uint8Array.of(0, 255));
-  const bytes = await kv.get("bytes");
-  assertEquals(bytes && bytesOf(bytes), Uint8Array.of(0, 255));
+    const found = await kv.get<string>("a", { consistency: "stale", revision: modRevision });
+    const value: string | undefined = found?.value;
+    assertEquals([value, found?.version, found?.revision], ["text", 2, modRevision]);
+    await kv.put("bytes", Uint8Array.of(0, 255));
+    const bytes = await kv.get("bytes");
+    assertEquals(bytes && bytesOf(bytes), Uint8Array.of(0, 255));
 
-  const seven = await kv.increment("n", { delta: 7, min: 0, max: 10 });
-  const count: bigint = seven.value;
-  assertEquals(count, 7n);
-  await kv.update("n2", (before) => before === null ? 1 : 2);
-  const keys: string[] = [];
-  for await (const { key } of kv.list({ prefix: "", reverse: true, limit: 2 })) keys.push(key);
-  assertEquals(keys, ["n2", "n", "bytes", "a"]);
-  const page = await kv.listPage({ start: "a", end: "n", limit: 1 });
-  assertEquals([page.items.length, typeof page.cursor, page.revision > 1], [1, "string", true]);
-  assertEquals(await kv.count({ prefix: "n" }), 2);
-  assertEquals((await kv.delete("a", { ifRevision: modRevision })).deleted, 1);
-  assertEquals((await kv.deleteRange({ prefix: "n" })).deleted, 2);
-  const { compactRevision } = await kv.compact(modRevision);
-  assertEquals(compactRevision, modRevision);
-});
+    const seven = await kv.increment("n", { delta: 7, min: 0, max: 10 });
+    const count: bigint = seven.value;
+    assertEquals(count, 7n);
+    await kv.update("n2", (before) => before === null ? 1 : 2);
+    const keys: string[] = [];
+    for await (const { key } of kv.list({ prefix: "", reverse: true, limit: 2 })) keys.push(key);
+    assertEquals(keys, ["n2", "n", "bytes", "a"]);
+    const page = await kv.listPage({ start: "a", end: "n", limit: 1 });
+    assertEquals([page.items.length, typeof page.cursor, page.revision > 1], [1, "string", true]);
+    assertEquals(await kv.count({ prefix: "n" }), 2);
+    assertEquals((await kv.delete("a", { ifRevision: modRevision })).deleted, 1);
+    assertEquals((await kv.deleteRange({ prefix: "n" })).deleted, 2);
+    const { compactRevision } = await kv.compact(modRevision);
+    assertEquals(compactRevision, modRevision);
+  },
+);
 
-Deno.test("client: transactions, whose results have the types of their operations", async () => {
+Deno.test("first-release usage still works: client transactions with typed results", async () => {
   await using kv = await RaftKV.open();
   const done = await kv.txn()
     .if(when("owner").isMissing(), whenCount({ prefix: "jobs/" }).is("=", 0))
@@ -96,7 +100,7 @@ Deno.test("client: transactions, whose results have the types of their operation
   assertEquals(next.succeeded && next.results.length, 3);
 });
 
-Deno.test("client: watches, leases, locks, elections", async () => {
+Deno.test("first-release usage still works: client watches, leases, locks and elections", async () => {
   await using kv = await RaftKV.open();
   await kv.put("w/1", 1);
   const seen: WatchEvent[] = [];
@@ -125,7 +129,7 @@ Deno.test("client: watches, leases, locks, elections", async () => {
   await lock.release();
 });
 
-Deno.test("client and server: a node with a port, and what it tells of the cluster", async () => {
+Deno.test("first-release usage still works: startNode and the client's cluster status methods", async () => {
   const events: NodeEvent["kind"][] = [];
   const flags = { listen: "127.0.0.1:0", data: ":memory:", "heartbeat-ms": "50" };
   const config = loadNodeConfig({ flags, env: {}, file: null });
@@ -144,7 +148,7 @@ Deno.test("client and server: a node with a port, and what it tells of the clust
   assert(events.length > 0);
 });
 
-Deno.test("embed: a store on disk, and a state machine of one's own", async () => {
+Deno.test("first-release usage still works: an embedded store on disk and a custom state machine", async () => {
   const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
   {
     await using kv = await RaftKV.open({ directory, settings: { "heartbeat-ms": 50 } });
@@ -168,7 +172,7 @@ Deno.test("embed: a store on disk, and a state machine of one's own", async () =
   assertEquals(await group.query(), 2);
 });
 
-Deno.test("core: the state machine without a node", () => {
+Deno.test("first-release usage still works: KvStateMachine without a node", () => {
   const machine = new KvStateMachine();
   const key = keyFromText("k");
   assert(key !== null);
@@ -185,7 +189,7 @@ Deno.test("core: the state machine without a node", () => {
   assertEquals([LIMITS.keyBytesMax, LIMITS.valueBytesMax], [2_048, 1_048_576]);
 });
 
-Deno.test("storage and transport: a log that survives a crash, and two nodes in one process", async () => {
+Deno.test("first-release usage still works: openStore across a crash, and the in-memory transport", async () => {
   const vfs = new MemoryVfs();
   const identity = { clusterId: "c", nodeId: N1 };
   const store = await openStore("data", { ...identity, vfs });
@@ -211,7 +215,7 @@ Deno.test("storage and transport: a log that survives a crash, and two nodes in 
   for (const each of [one, two]) each.close();
 });
 
-Deno.test("sim: a seed is run", heavy, async () => {
+Deno.test("first-release usage still works: the simulator's runSeed", heavy, async () => {
   const report = await runSeed(1, { workload: KV, stormMsMax: 500 });
   assertEquals([report.seed, report.violation, report.answered > 0], [1, null, true]);
 });

@@ -8,7 +8,7 @@ import { historyOf } from "./release.ts";
 const release = OUTDATED_RELEASES.at(-1)!;
 
 Deno.test(
-  `[system] ${release}: a directory opens until the upgrade, and is then refused unchanged`,
+  `[system] ${release}: this old release opens a newer data directory until the cluster version rises, then rejects it unmodified`,
   needs(historyOf(release)),
   () => withProgramOf(release, rollBack),
 );

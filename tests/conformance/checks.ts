@@ -20,7 +20,7 @@ export interface Check<Run> {
 
 /** The checks that start nodes of their own. */
 export const OWN_NODE_CHECKS: readonly Check<(transport: Transport) => Promise<void>>[] = [
-  { name: "a cut-off node serves no stale read", run: checkLinearizableReads },
+  { name: "a partitioned node does not serve a stale read", run: checkLinearizableReads },
   { name: "a full store refuses writes, but serves reads and deletions", run: checkQuota },
 ];
 
@@ -33,7 +33,7 @@ export const SHARED_NODE_CHECKS: readonly Check<(stage: Stage) => Promise<void>>
     run: checkExactlyOnce,
   },
   {
-    name: "writes of one key take effect in the order of their start",
+    name: "writes of one key take effect in the order in which they were started",
     guarantee: "writeOrder",
     run: checkWriteOrder,
   },

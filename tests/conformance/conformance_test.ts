@@ -9,7 +9,7 @@ for (const transport of TRANSPORTS) {
     Deno.test({ ...caseOf(check, transport), fn: () => check.run(transport) });
   }
 
-  Deno.test(`${transport.name}: one node keeps its guarantees at every size`, async (t) => {
+  Deno.test(`${transport.name}: a single node passes the conformance checks at every payload size`, async (t) => {
     await using stage = await openStage(transport);
     for (const check of SHARED_NODE_CHECKS) {
       await t.step({

@@ -8,7 +8,7 @@ import { TRANSPORTS } from "./transports.ts";
 /** The guarantees in the columns after the transport's name. */
 const COLUMNS: readonly OptionalGuarantee[] = ["exactlyOnce", "writeOrder", "joinsTrace"];
 
-Deno.test("the manual's table of transports says no exactly where a check does not apply", async () => {
+Deno.test("the transports table in docs/guarantees.md matches the conformance checks that each transport skips", async () => {
   const page = await Deno.readTextFile(new URL("../../docs/guarantees.md", import.meta.url));
   const section = page.split("\n## ").find((text) => text.startsWith("Transports")) ?? "";
   assertEquals(

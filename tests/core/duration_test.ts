@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { parseDuration } from "@raftkv/core/duration/internal";
 
-Deno.test("a duration has its usual spellings", () => {
+Deno.test("parseDuration accepts short, long and ISO 8601 forms", () => {
   const spellings: readonly (readonly [number, string])[] = [
     [5_400_000, "1h30m|1.5h|90m|90 min|90mins|1h 30m|1 hour, 30 minutes|1 Hour and 30 Minutes"],
     [5_400_000, "PT1H30M|5400s| 90 min |1hr30min|1h30m0s"],
@@ -17,14 +17,14 @@ Deno.test("a duration has its usual spellings", () => {
   }
 });
 
-Deno.test("a duration with two readings, or none, is refused", () => {
+Deno.test("parseDuration returns null for ambiguous or invalid text", () => {
   const texts = "1h30|1:30|1M|P1M|1 month|1,5h|1m1h|1h1h|-1s|1e3s|s|as|P|PT||1 constructor|1h x";
   for (const text of [...texts.split("|"), "999999999999999y"]) {
     assertEquals(parseDuration(text, 1_000), null, text);
   }
 });
 
-Deno.test("a number alone is a duration only where it has a unit", () => {
+Deno.test("parseDuration accepts a bare number only if a default unit is given", () => {
   assertEquals([parseDuration("5", 1_000), parseDuration("5", 1), parseDuration("5")], [
     5_000,
     5,

@@ -99,13 +99,13 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withHost({ lacks: ["tls"] }), /^open_port warning .* without TLS/],
 ];
 
-Deno.test("a sound cluster has no finding, nor has the status of an earlier release", () => {
+Deno.test("findingsOf reports nothing for a healthy cluster, even from an earlier release's status", () => {
   assertEquals(findingsOf(SOUND), []);
   const { memory: _memory, ...earlier } = SOUND;
   assertEquals(findingsOf({ ...earlier, nodes: [{ id: "n1", url: "", reachable: true }] }), []);
 });
 
-Deno.test("each trouble gives one finding with a remedy", () => {
+Deno.test("each kind of cluster problem produces exactly one finding with a remedy", () => {
   for (const [trouble, expected] of TROUBLES) {
     const findings = findingsOf({ ...SOUND, ...trouble });
     assertEquals(findings.length, 1, `${expected}`);
@@ -119,7 +119,7 @@ Deno.test("a node that knows no members yet does not advise a recovery", () => {
   assertEquals(findingsOf({ ...SOUND, leaderId: null, nodes: [] }), []);
 });
 
-Deno.test("the remedy for other backups names the directory of each member", () => {
+Deno.test("the remedy for another store's backups names each member's backup directory", () => {
   const others = [{ store: "ab", kind: "other", count: 1, file: "f", revision: 9, ageMs: 0 }];
   const nodes = ["/a", "/b", "/a"].map((path, at) => ({
     ...withDirectory({ path, others }).nodes[1]!,
@@ -149,7 +149,7 @@ Deno.test("a quota finding names the member that sets the quota, even if it is d
   );
 });
 
-Deno.test("the majority is lost since the member fell silent that ended it", () => {
+Deno.test("a lost-quorum finding is dated from the member failure that broke the majority", () => {
   const nodes = [null, 40, 10, 30, 20].map((ageMs, at) => ({
     id: `n${at + 1}`,
     url: "",

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { HEAP_MEASURING_FLAGS } from "../support/probes/heap.ts";
 import { runOrThrow } from "../../tools/run.ts";
 
-Deno.test("a map of pending entries has what the language's own has, in the order of keys", () => {
+Deno.test("PendingMap behaves like a built-in Map and lists its entries in key order", () => {
   // Many of these share a slot.
   const someKey = fc.tuple(fc.nat(3), fc.nat(3)).map(([low, high]) => low + high * 1_024);
   const someStep = fc.record({ key: someKey, isSet: fc.boolean() });
@@ -26,7 +26,7 @@ Deno.test("a map of pending entries has what the language's own has, in the orde
   );
 });
 
-Deno.test("ended requests are garbage at once, however old the map of pending ones is", async () => {
+Deno.test("a long-lived PendingMap retains no memory for finished requests, unlike a built-in Map", async () => {
   const script = new URL("./pending_map_churn.ts", import.meta.url).href;
   const args = ["run", "--quiet", "--no-check", "--no-prompt", HEAP_MEASURING_FLAGS, script];
   const { pendingMegabytes, mapMegabytes } = JSON.parse(await runOrThrow(Deno.execPath(), args));

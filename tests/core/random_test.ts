@@ -16,7 +16,7 @@ function naive(seed: number | bigint): () => number {
   };
 }
 
-Deno.test("the generator gives the numbers of the paper's, from any seed", () => {
+Deno.test("pcg32 matches a reference implementation of PCG-XSH-RR for edge-case seeds", () => {
   for (const seed of [0, 1, 42, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1, 2n ** 64n - 1n]) {
     const [mine, theirs] = [pcg32(seed), naive(seed)];
     for (let count = 0; count < 2_000; count++) assertEquals(mine(), theirs(), `${seed}: ${count}`);

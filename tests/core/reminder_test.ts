@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Reminder } from "@raftkv/core/reminder/internal";
 
-Deno.test("a trouble that lasts is logged ever more rarely, and at once when it returns", () => {
+Deno.test("Reminder logs a persistent problem at growing intervals up to an hour, and at once when it recurs", () => {
   const reminder = new Reminder();
   const day = Array.from({ length: 86_400 }, (_, second) => second);
   const logged = day.filter((second) => reminder.isDue(1_000 * second));

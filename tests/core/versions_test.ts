@@ -11,7 +11,7 @@ import {
 import { encodeCommand, KvStateMachine } from "@raftkv/core/kv";
 import { entryOf } from "../../storage/testing/fixtures.ts";
 
-Deno.test("each version of the state follows the last one, and raises the peer protocol", () => {
+Deno.test("state versions are consecutive, and each has a higher peer protocol version than the last", () => {
   const versions = Object.values(VERSIONS);
   for (const [at, { state, peer }] of versions.entries()) {
     assertEquals(state, at + 1);
@@ -23,13 +23,13 @@ Deno.test("the versions of earlier releases keep their peer protocols", () => {
   assertEquals([1, 2, 3, 4].map(oldestPeerProtocolFor), [2, 3, 4, 5]);
 });
 
-Deno.test("no peer protocol reads an unknown version of the state", () => {
+Deno.test("oldestPeerProtocolFor throws for an unknown state version", () => {
   for (const unknown of [0, LATEST_VERSION.state + 1]) {
     assertThrows(() => oldestPeerProtocolFor(unknown), InvariantViolation);
   }
 });
 
-Deno.test("only the store's machine applies a version, whatever fields another one has", () => {
+Deno.test("appliedVersionOf returns the version set on a KvStateMachine, and 1 for any other state machine", () => {
   const machine = new KvStateMachine();
   assertEquals(appliedVersionOf(machine), 1);
   machine.apply({ ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version: 5 }) });

@@ -18,12 +18,12 @@ const FILES = { "raftkv": "compose.yaml", "raftkv-closed": "deploy/compose.yaml"
 /** Returns the file of a project for docker-compose 1.29. */
 const oldFileOf = (project: string) => `deploy/compose-1.29/${project}/compose.yaml`;
 
-Deno.test("Dockerfile is one, without a mistake that a linter knows", () => {
+Deno.test("the Dockerfile passes the dockerfile-utils linter", () => {
   const validate = "({ validate }, text) => validate(text)";
   assertEquals(callLargePackage("dockerfile-utils@0.16.3", validate, read("Dockerfile")), []);
 });
 
-Deno.test("no two services build an image of one name, for Compose builds all at the same time", () => {
+Deno.test("no two Compose services build an image with the same name", () => {
   for (const file of Object.values(FILES)) {
     const services = Object.entries(readServices(file));
     const names = services.map(([name, { image = `raftkv-${name}` }]) => image);
@@ -31,7 +31,7 @@ Deno.test("no two services build an image of one name, for Compose builds all at
   }
 });
 
-Deno.test("the image has the Deno that the tests are run with", () => {
+Deno.test("the Docker image uses the same Deno version as CI", () => {
   const [, image] = /^FROM denoland\/deno:distroless-(\S+)/m.exec(read("Dockerfile")) ?? [];
   const [, tests] = /\bdeno@(\S+)/.exec(read(".ci/run")) ?? [];
   assertEquals(image, tests);
@@ -39,7 +39,7 @@ Deno.test("the image has the Deno that the tests are run with", () => {
 });
 
 Deno.test(
-  "[system] Compose accepts both files, and each node heals",
+  "[system] docker-compose accepts both Compose files, which set RAFTKV_HEAL=on and a memory share for each node",
   needs("docker-compose"),
   async () => {
     for (const file of Object.values(FILES)) {
@@ -57,7 +57,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the volumes keep their names in a folder of any name",
+  "[system] Compose volume names do not depend on the name of the checkout directory",
   needs("docker-compose"),
   async () => {
     using directory = new TemporaryDirectory();
@@ -85,7 +85,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] Compose removes only the cluster of its file",
+  "[system] docker-compose down targets only the project of the selected Compose file",
   needs("docker-compose"),
   async () => {
     for (const [project, file] of Object.entries(FILES)) {
@@ -114,7 +114,7 @@ Deno.test(
   },
 );
 
-Deno.test("the files for docker-compose 1.29 differ only in their head and their way to the root", () => {
+Deno.test("the Compose files for docker-compose 1.29 differ from the main ones only in header and build context path", () => {
   const bodyOf = (file: string) => read(file).split("\nx-node:")[1]!;
   for (const [project, file] of Object.entries(FILES)) {
     const expected = bodyOf(file).replaceAll(/build: \.+/g, "build: ../../..");
@@ -122,23 +122,33 @@ Deno.test("the files for docker-compose 1.29 differ only in their head and their
   }
 });
 
-Deno.test("[system] three nodes of the image", needs(NETWORK_NAMESPACES), async (t) => {
-  using directory = new TemporaryDirectory();
-  // Other users must be able to enter it.
-  Deno.chmodSync(directory.path, 0o755);
-  const image = await buildImage(directory.path);
-  const stageOf = (file: string): Stage => {
-    const volumes = Deno.makeTempDirSync({ dir: directory.path });
-    return { image, services: readServices(file), volumes };
-  };
-  await t.step("serve, stop, stay well without a majority, and come back", async () => {
-    await runScenario(new URL("./scenario.ts", import.meta.url), stageOf("compose.yaml"));
-  });
-  await t.step("start closed, are healthy with TLS, and take renewed certificates", async () => {
-    const scenario = new URL("./closed_scenario.ts", import.meta.url);
-    await runScenario(scenario, stageOf("deploy/compose.yaml"));
-  });
-});
+Deno.test(
+  "[system] the three-node clusters of both Compose files run from the Dockerfile's image, emulated without Docker",
+  needs(NETWORK_NAMESPACES),
+  async (t) => {
+    using directory = new TemporaryDirectory();
+    // Other users must be able to enter it.
+    Deno.chmodSync(directory.path, 0o755);
+    const image = await buildImage(directory.path);
+    const stageOf = (file: string): Stage => {
+      const volumes = Deno.makeTempDirSync({ dir: directory.path });
+      return { image, services: readServices(file), volumes };
+    };
+    await t.step(
+      "the nodes of compose.yaml serve, stop, stay healthy without a majority, and restart",
+      async () => {
+        await runScenario(new URL("./scenario.ts", import.meta.url), stageOf("compose.yaml"));
+      },
+    );
+    await t.step(
+      "the nodes of deploy/compose.yaml start secured, are healthy with TLS, and load renewed certificates",
+      async () => {
+        const scenario = new URL("./closed_scenario.ts", import.meta.url);
+        await runScenario(scenario, stageOf("deploy/compose.yaml"));
+      },
+    );
+  },
+);
 
 /** Runs `down --volumes` against a mock engine, and returns the projects that Compose looks for. */
 async function projectsRemovedBy(compose: string): Promise<string[]> {

@@ -8,14 +8,14 @@ import { NETWORK_NAMESPACES, runScenario } from "./namespaces.ts";
 // The gate has time for one drill. A run of all of them includes it.
 if (BEFORE_RELEASE.whyMissing !== null) {
   Deno.test(
-    "[system] a cluster that has lost all volumes is restored by the manual's lines",
+    "[system] the manual's commands restore a cluster that has lost all its volumes",
     needs(NETWORK_NAMESPACES),
     () => runDrills("allVolumes"),
   );
 }
 
 Deno.test(
-  "[system] each drill succeeds by the manual's lines, under load",
+  "[system] each disaster recovery drill succeeds under load using the manual's commands",
   needs(NETWORK_NAMESPACES, BEFORE_RELEASE),
   () => runDrills(Deno.env.get("DRILL")),
 );

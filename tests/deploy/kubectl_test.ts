@@ -23,7 +23,7 @@ function withoutContainers(block: string): string {
 }
 
 Deno.test(
-  "[system] Kubernetes accepts the manifest and the manual's lines",
+  "[system] a Kubernetes control plane accepts deploy/kubernetes.yaml and the manual's kubectl commands",
   needs("kubectl", ...PROGRAMS),
   async () => {
     using directory = new TemporaryDirectory();

@@ -112,23 +112,38 @@ async function writeAfterRestarts(front: Front): Promise<void> {
 }
 
 for (const [name, { program, path, start }] of Object.entries(PROXIES)) {
-  Deno.test(`[system] everything works behind ${name}`, needs(program), async (t) => {
-    // Traefik responds with 503 after a health check during an election, and etcdctl repeats no write.
-    await using site = new InProcessCluster({ ...STEADY, security: "tls" });
-    await startSteady(site);
-    await clientOf(site, "n1").put("greeting", 1);
-    const front = { site, url: `${site.url("proxy")}${path}` };
-    const ca = site.read("ca.crt");
-    await using proxy = start({ site, port: (id) => site.port(id) }, site.port("proxy"));
-    await untilServing(proxy, { url: front.url, ca });
+  Deno.test(
+    `[system] the client, etcdctl, backups, Deno KV and the dashboard work behind ${name}`,
+    needs(program),
+    async (t) => {
+      // Traefik responds with 503 after a health check during an election, and etcdctl repeats no write.
+      await using site = new InProcessCluster({ ...STEADY, security: "tls" });
+      await startSteady(site);
+      await clientOf(site, "n1").put("greeting", 1);
+      const front = { site, url: `${site.url("proxy")}${path}` };
+      const ca = site.read("ca.crt");
+      await using proxy = start({ site, port: (id) => site.port(id) }, site.port("proxy"));
+      await untilServing(proxy, { url: front.url, ca });
 
-    await t.step("keys and watches over a WebSocket", () => useKeysAndWatches(front, {}));
-    await t.step("the same over HTTP", () => useKeysAndWatches(front, { webSocket: false }));
-    await t.step({ ...needs(ETCDCTL).step("etcd's API over gRPC"), fn: () => useGrpc(front) });
-    await t.step("a backup, and health", () => saveBackup(front));
-    await t.step("Deno.openKv", () => useDenoKv(front));
-    await t.step({ ...needs("chromium").step("the dashboard"), fn: () => useDashboard(front) });
-    await t.step("writes while a node is down", () => writeWithoutNode(front));
-    if (program === "nginx") await t.step("writes after restarts", () => writeAfterRestarts(front));
-  });
+      await t.step("writes and watches work over a WebSocket", () => useKeysAndWatches(front, {}));
+      await t.step(
+        "writes and watches work over HTTP",
+        () => useKeysAndWatches(front, { webSocket: false }),
+      );
+      await t.step({
+        ...needs(ETCDCTL).step("etcdctl put, watch and lock work over gRPC"),
+        fn: () => useGrpc(front),
+      });
+      await t.step("raftkv snapshot save and raftkv health succeed", () => saveBackup(front));
+      await t.step("Deno.openKv", () => useDenoKv(front));
+      await t.step({
+        ...needs("chromium").step("the dashboard signs in and edits a key"),
+        fn: () => useDashboard(front),
+      });
+      await t.step("writes succeed while a node is down", () => writeWithoutNode(front));
+      if (program === "nginx") {
+        await t.step("writes after restarts", () => writeAfterRestarts(front));
+      }
+    },
+  );
 }

@@ -3,7 +3,7 @@ import { needs } from "../support/needs.ts";
 import { NETWORK_NAMESPACES, runScenario } from "./namespaces.ts";
 
 Deno.test(
-  "[system] a cluster is founded, and heals, while each lookup takes 5 s",
+  "[system] a cluster bootstraps, and a wiped node rejoins, while each DNS lookup takes 5 s",
   needs(NETWORK_NAMESPACES),
   async () => {
     using directory = new TemporaryDirectory();

@@ -10,30 +10,37 @@ const TREE = readTree(new URL("../../", import.meta.url));
 
 /** The promises in bold in docs/guarantees.md, with the name of a test. */
 const GUARANTEES: Readonly<Record<string, string>> = {
-  "Durability.": "a follower acknowledges entries only when they are durable",
-  "Total order.": "every revision has its events, in the order of the keys",
-  "Order on a connection.": "keep their order, also around refused and unfinished ones",
+  "Durability.": "a follower acknowledges entries only when they are durable (I19)",
+  "Total order.": "eventsAt returns each revision's puts and deletes in key order",
+  "Order on a connection.": "commit in order, even around rejected and unfinished ones",
   "Linearizable reads":
-    "a paused leader is replaced, and answers no linearizable read from its past",
-  "Exactly once.": "increments repeated under their key count once, whoever leads",
-  "Atomic transactions": "a commit refused at any of its operations leaves the state as it was",
+    "a paused leader is replaced and serves no stale value to linearizable reads after it resumes",
+  "Exactly once.":
+    "increments retried with an idempotency key apply exactly once across leader changes",
+  "Atomic transactions":
+    "a transaction refused at any of its operations leaves the state unchanged",
   "Complete watches":
-    "a watch tells every revision that changed its keys, once, in order and whole",
+    "a watch emits one message with all matching events for each revision, in order",
   "Leases never end early":
-    "no leader's clock ends a lease early or keeps it alive; only time within a term counts",
+    "lease expiry counts only time elapsed within a term, so leaders' clock offsets do not affect it",
   "You are told when you lose a lock.":
-    "a holder learns how it has lost, embedded, over HTTP and over a WebSocket",
-  "Known outcomes.": "in any weather, callers are told the truth about their writes",
+    "a lost lock or leadership aborts its signal with the cause: embedded, over HTTP and over a WebSocket",
+  "Known outcomes.":
+    "under random network faults, each write is applied at most once and its reported outcome is true",
   "Checksums":
-    "a byte flipped on one node while it is down costs the cluster nothing, and the node is whole again",
-  "Ordered": "a watch tells every revision that changed its keys, once, in order and whole",
-  "Unique": "an EventSource that lost its connection goes on where it was, by itself",
-  "Reliable": "what was compacted before it was told is said to be, and nothing comes after",
+    "a node whose log was corrupted while it was down repairs it from its peers, and no write is lost",
+  "Ordered": "a watch emits one message with all matching events for each revision, in order",
+  "Unique":
+    "an EventSource reconnects after a dropped connection without missing or repeating events",
+  "Reliable":
+    "a watch that falls behind a compaction ends with a compacted message, and starting there gets 410",
   "Atomic":
-    "a revision that is compacted while it is read reaches a watch that was up to date whole, and no other in part",
-  "Resumable": "a watch from a past revision tells the past first, and goes on with the present",
-  "Bookmarked": "bookmarks go on while nothing that is watched happens, and never overtake events",
-  "Bounded": "a watch that is not read holds no memory, misses nothing and catches up",
+    "a revision compacted mid-read reaches an up-to-date watch in full, and no watch gets only part of it",
+  "Resumable":
+    "a watch from an old revision replays the history and then continues with live events",
+  "Bookmarked":
+    "bookmarks advance while only unwatched keys change, and never get ahead of undelivered events",
+  "Bounded": "an unread watch buffers a bounded amount and later delivers every event",
 };
 
 /** The names of all tests; of those made for several cases, without the variable part. */
@@ -57,7 +64,7 @@ function textOf(path: string): string {
   return text;
 }
 
-Deno.test("every guarantee has a test that shows it", () => {
+Deno.test("every guarantee in docs/guarantees.md maps to an existing test", () => {
   const lists = textOf("docs/guarantees.md").split("\n## ")
     .filter((section) => /^(?:Guarantees|Watches)\n/.test(section));
   const promised = Array.from(lists.join().matchAll(/^- \*\*([^*]+)/gm), ([, name]) => name);
@@ -65,7 +72,7 @@ Deno.test("every guarantee has a test that shows it", () => {
   assertShown(GUARANTEES);
 });
 
-Deno.test("the failures of the troubleshooting have the status that nodes answer", () => {
+Deno.test("the error codes in docs/troubleshooting.md have the HTTP statuses that the server uses", () => {
   const codes = rowsOf(textOf("docs/troubleshooting.md"))
     .flatMap(([cell = ""]) => /^\d{3} `\w+`$/.test(cell) ? [cell] : []);
   const known = Object.entries(FAILURES).map(([code, { status }]) => `${status} \`${code}\``);

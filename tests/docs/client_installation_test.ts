@@ -6,7 +6,7 @@ import { run, runOrThrow } from "../../tools/run.ts";
 import { heavy } from "../support/heavy.ts";
 
 Deno.test(
-  "a program elsewhere uses the client of the repository, with its types",
+  "a project outside the repository imports and type-checks the client as docs/installation.md describes",
   heavy,
   async () => {
     const directory = await Deno.makeTempDir({ prefix: "raftkv_client_" });

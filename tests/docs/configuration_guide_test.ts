@@ -8,7 +8,7 @@ import { DocumentsStage } from "./stage.ts";
 const GUIDE = "docs/guides/configuration-from-git.md";
 
 Deno.test(
-  "[system] a program reloads after a sync and after its rollback",
+  "[system] the program in the configuration-from-git guide reloads its config after a sync and after a rollback",
   needs("bash"),
   async () => {
     await using stage = await DocumentsStage.open();

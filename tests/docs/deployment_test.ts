@@ -11,24 +11,28 @@ import { needs } from "../support/needs.ts";
 
 const UNIT = read("deploy/raftkv.service");
 
-Deno.test("the unit restarts a node after those exit codes after which that helps", () => {
+Deno.test("the systemd unit's RestartPreventExitStatus lists the exit codes that a restart cannot fix", () => {
   const [, codes = ""] = /^RestartPreventExitStatus=(.*)$/m.exec(UNIT) ?? [];
   assertEquals(codes.split(" ").map(Number), [EXIT.usage, ...BEYOND_RESTART]);
 });
 
-Deno.test("[system] systemd finds no fault in the unit", needs("systemd-analyze"), async () => {
-  using directory = new TemporaryDirectory();
-  // The program must exist.
-  const unit = UNIT.replace("/usr/local/bin/raftkv", `"${CHECKOUT}deploy/raftkv"`);
-  const output = await shell(
-    `systemd-analyze verify "${directory.write("raftkv.service", unit)}"`,
-  );
-  // It only warns of an unknown setting, and also of faults in the machine's own units.
-  assertEquals(output.split("\n").filter((line) => line.includes("raftkv")), []);
-});
+Deno.test(
+  "[system] systemd-analyze verify reports no problem with raftkv.service",
+  needs("systemd-analyze"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    // The program must exist.
+    const unit = UNIT.replace("/usr/local/bin/raftkv", `"${CHECKOUT}deploy/raftkv"`);
+    const output = await shell(
+      `systemd-analyze verify "${directory.write("raftkv.service", unit)}"`,
+    );
+    // It only warns of an unknown setting, and also of faults in the machine's own units.
+    assertEquals(output.split("\n").filter((line) => line.includes("raftkv")), []);
+  },
+);
 
 Deno.test(
-  "[system] the manual's cluster starts closed, and changes all credentials under load",
+  "[system] the cluster of docs/deployment.md starts with TLS and authentication, and rotates all credentials under load",
   needs(NETWORK_NAMESPACES),
   async () => {
     using directory = new TemporaryDirectory();

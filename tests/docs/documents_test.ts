@@ -22,14 +22,14 @@ const BLOCKS = [...blocksOf(TREE), ...scriptsOf(TREE)].filter((each) =>
 const of = (language: string) =>
   BLOCKS.filter((block) => block.language === language && !block.isIgnored);
 
-Deno.test("every block says what it is: a program, commands, or text that is neither", () => {
+Deno.test("every code block in the docs is tagged with a known language", () => {
   const known = ["ts", "python", "go", "sh", "json", "yaml", "ini", "text"];
   const others = BLOCKS.filter(({ language }) => !known.includes(language));
   assertEquals(others.map(({ place, language }) => `${place}: ${language}`), []);
   assert(of("ts").length > 15 && of("sh").length > 10, "they were found");
 });
 
-Deno.test("what is expected of a block is expected of one that is there", () => {
+Deno.test("every entry in the PROGRAMS and COMMANDS expectation tables matches a code block in the docs", () => {
   for (const { document, has = "" } of PROGRAMS) {
     const meant = BLOCKS.filter((each) => each.document === document && each.text.includes(has));
     assertEquals(meant.length, 1, `${document}: ${has}`);
@@ -45,7 +45,7 @@ Deno.test("what is expected of a block is expected of one that is there", () => 
 /** Errors of a command that a sentence names without its arguments. */
 const LEFT_OUT = /^Too few arguments|needs a value/;
 
-Deno.test("what a sentence says of raftkv, the program knows", async () => {
+Deno.test("every inline raftkv command in the docs and --help is accepted by the command-line parser", async () => {
   const wrong: string[] = [];
   const documents = [...TREE].filter(([path]) => path.endsWith(".md"));
   documents.push(["--help", await cliPage()]);
@@ -62,7 +62,7 @@ Deno.test("what a sentence says of raftkv, the program knows", async () => {
 });
 
 Deno.test(
-  "[system] every block of the documents does what is said of it",
+  "[system] every runnable code block in the docs runs and produces the expected output",
   needs("bash", "curl"),
   async (t) => {
     await using stage = await DocumentsStage.open();

@@ -90,7 +90,7 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
 /** A line that starts a program, or sets a variable for one. */
 const COMMAND = /^(?:[A-Z_]+=|(?:raftkv|deno|npm|npx|node|curl|etcdctl|redis-cli|consul|jq) )/m;
 
-Deno.test("a test runs each block of commands in the README and the guides", () => {
+Deno.test("every command block in the README and guides that the docs runner skips is run by some other test", () => {
   const known = [...Object.values(HERE), ...ELSEWHERE];
   const neverRun = blocksOf(readTree(new URL("../../", import.meta.url)))
     .filter(({ document }) => /^(?:README|docs\/(?:index|dashboard|guides\/))/.test(document))
@@ -106,7 +106,7 @@ Deno.test("a test runs each block of commands in the README and the guides", () 
 });
 
 Deno.test(
-  "[system] the commands of the guides work with other programs",
+  "[system] the guides' commands that involve other programs (etcdctl, Redis, Consul, Deno KV) run successfully",
   needs("bash"),
   async (t) => {
     await using stage = await DocumentsStage.open();
@@ -120,7 +120,7 @@ Deno.test(
       fn: () => importRunningEtcd(stage),
     });
     await t.step({
-      ...needs(ETCD, ETCDCTL, "jq").step("etcd's file is imported"),
+      ...needs(ETCD, ETCDCTL, "jq").step("a file exported with etcdctl is imported"),
       fn: () => importEtcdFile(stage),
     });
     await t.step({
@@ -129,13 +129,19 @@ Deno.test(
     });
     await t.step({ ...needs("consul").step("Consul is imported"), fn: () => importConsul(stage) });
     await t.step({
-      ...needs("iconv").step("another encoding is imported"),
+      ...needs("iconv").step("a non-UTF-8 file is imported through iconv"),
       fn: () => importEncoded(stage),
     });
-    await t.step("Deno's own file is found and imported", () => importOriginStorage(stage));
+    await t.step(
+      "Deno's local kv.sqlite3 file is located with deno info and imported",
+      () => importOriginStorage(stage),
+    );
     await t.step("the playground is written to a folder", () => writePlayground(stage));
-    await t.step("a server of Deno KV is imported and exported to", () => moveDenoKv(stage));
-    await t.step("a state machine shows its status", () => askMachine(stage));
+    await t.step(
+      "data is imported from and exported to a remote Deno KV server",
+      () => moveDenoKv(stage),
+    );
+    await t.step("raftkv status works against a custom state machine", () => askMachine(stage));
   },
 );
 

@@ -35,7 +35,7 @@ function assertHas(shown: Column, limits: Column): void {
   }
 }
 
-Deno.test("the manual has the limits of the native API", () => {
+Deno.test("the native API limits in docs/guarantees.md match the constants in the code", () => {
   assertEquals(columnAt(1), {
     "Key": [LIMITS.keyBytesMax],
     "Value": [LIMITS.valueBytesMax],
@@ -61,7 +61,7 @@ Deno.test("the manual has the limits of the native API", () => {
   });
 });
 
-Deno.test("the manual has the limits of Deno KV", () => {
+Deno.test("the Deno KV limits in docs/guarantees.md match the constants in the code", () => {
   assertHas(columnAt(2), {
     "Key": [REQUEST_MAX.readKeyBytes - 1],
     "Value": [LIMITS.valueBytesMax],
@@ -74,7 +74,7 @@ Deno.test("the manual has the limits of Deno KV", () => {
   });
 });
 
-Deno.test("the manual has the limits of etcd's API", () => {
+Deno.test("the etcd API limits in docs/guarantees.md match the constants in the code", () => {
   const deleted = [ETCD_LIMITS.deletedKeysMax, ETCD_LIMITS.deletedKeyBytesMax];
   assertHas(columnAt(3), {
     "Key": [STORED_KEY_BYTES_MAX],

@@ -12,7 +12,7 @@ import { needs } from "../support/needs.ts";
 const CLIENT = "node_modules/@raftkv/client";
 
 Deno.test(
-  "[system] each test in Node gets an empty store, and the run ends",
+  "[system] examples/store_for_tests.mjs gives each test under node --test an empty store, and the process exits",
   needs("node"),
   async () => {
     using project = new TemporaryDirectory();

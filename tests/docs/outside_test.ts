@@ -6,7 +6,7 @@ import { EXAMPLES, SNIPPETS } from "./outside_samples.ts";
 import { packagesOf, useWithDeno } from "./outside_steps.ts";
 
 Deno.test(
-  "[system] the guides and examples work in a project that links the clone",
+  "[system] the guides and examples work in an external project that links to a local clone of the repository",
   needs("npm", BEFORE_RELEASE),
   async (t) => {
     await using project = new Project();

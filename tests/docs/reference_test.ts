@@ -4,7 +4,7 @@ import * as z from "zod";
 import { REFERENCE_PATH, referenceMarkdown } from "../../tools/docs_site/reference.ts";
 import { read } from "../support/harness/checkout.ts";
 
-Deno.test("the committed reference is current", async () => {
+Deno.test("the checked-in API reference matches the generated one", async () => {
   assertEquals(read(REFERENCE_PATH), await referenceMarkdown(), "Run: deno task build reference");
 });
 

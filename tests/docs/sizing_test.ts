@@ -9,7 +9,7 @@ import { rowsOf } from "./tables.ts";
 const MIB = 2 ** 20;
 const KEYS = 200;
 
-Deno.test("the sizing table has the default quotas, and the keys that fit into them", async () => {
+Deno.test("the default quotas and key counts in docs/sizing.md match quotaWithin and measured key sizes", async () => {
   await using kv = await RaftKV.openKv({ timeoutMs: 60_000 });
   const usedBytes = async () => {
     const { memory } = await (await kv.node.fetch(new Request(`${kv.node.url}/cluster/status`)))

@@ -15,12 +15,12 @@ Deno.test("the manual has a row for each cluster version", () => {
   assertEquals([...listed], Object.values(VERSIONS).map(({ state }) => state));
 });
 
-Deno.test("PROTOCOL.md names the versions that a node speaks", () => {
+Deno.test("PROTOCOL.md states the range of peer protocol versions that a node supports", () => {
   const { min, max } = PROTOCOL_VERSIONS;
   assertStringIncludes(read("transport/PROTOCOL.md"), `speaks versions ${min} to ${max}`);
 });
 
-Deno.test("PROTOCOL.md pairs each version with the cluster version that it reads", () => {
+Deno.test("PROTOCOL.md maps each peer protocol version to the same cluster version as VERSIONS", () => {
   const table = read("transport/PROTOCOL.md").split("\n\n").find((it) => /^\| Version /.test(it));
   assertEquals(
     rowsOf(table ?? "").map(([peer, state]) => ({ state: Number(state), peer: Number(peer) })),

@@ -25,7 +25,7 @@ const APP = `
 `;
 
 Deno.test(
-  "[system] the module for web frameworks works as printed, in two copies",
+  "[system] the web frameworks guide's module works in Node and Deno when bundled twice, sharing one client",
   needs("node"),
   async () => {
     using project = new TemporaryDirectory();

@@ -16,7 +16,7 @@ function failing(outcome: Outcome, code: KvErrorCode = "timeout"): () => Promise
   return () => Promise.reject(new KvError(code, { code, outcome, retryable: true }));
 }
 
-Deno.test("an election fails unless a fault explains it", async () => {
+Deno.test("ElectionChecker throws on an election that no injected fault explains", async () => {
   const checker = new ElectionChecker();
   await checker.excuse(answering(1));
   await checker.excuse(() => Promise.resolve(checker.onLeader(3)).then(answering(3)));
@@ -24,7 +24,7 @@ Deno.test("an election fails unless a fault explains it", async () => {
   assertThrows(() => checker.onLeader(4), Error, "without an injected fault");
 });
 
-Deno.test("memory fails above its bound, and if it was never measured", () => {
+Deno.test("MemoryChecker throws if resident memory exceeds its bound or was never measured", () => {
   const checker = new MemoryChecker();
   assertThrows(() => checker.check(), Error, "No node");
   checker.onStore(10 * 2 ** 20);
@@ -35,12 +35,12 @@ Deno.test("memory fails above its bound, and if it was never measured", () => {
   assertThrows(() => checker.check(), Error, "above its bound");
 });
 
-Deno.test("a log fails with an error or a stray line, but not with a warning", () => {
+Deno.test("isAlarming flags error events and non-JSON log lines, but not warnings", () => {
   const lines = ["peer_down", "internal_error", "damaged"].map((event) => `{"event":"${event}"}`);
   assertEquals([...lines, "Uncaught"].map(isAlarming), [false, true, true, true]);
 });
 
-Deno.test("a user fails with an internal error, and without progress", async () => {
+Deno.test("the load driver tolerates timeouts but rejects on an internal error or when it makes no progress", async () => {
   const run = (step: () => Promise<void>, waitMsMax: number) =>
     drive(step, { ending: AbortSignal.abort(), waitMsMax, pauseMs: () => 0, onStep() {} });
   const steps = [failing("unknown")];

@@ -11,7 +11,7 @@ import { ROWS, type Running, SHORT_LIVED, type Source } from "./long_lived.ts";
 
 type Named = Running & { readonly name: string };
 
-Deno.test("every long-lived program of the manual has a row for the events", () => {
+Deno.test("every long-running example and docs program is listed in the failure-scenario table", () => {
   const examples = Array.from(Deno.readDirSync(`${CHECKOUT}examples`))
     .map(({ name }) => `examples/${name}`).filter((path) => !SHORT_LIVED.includes(path));
   const endless = PROGRAMS.filter(({ isEndless }) => isEndless).map(nameOf);
@@ -19,7 +19,7 @@ Deno.test("every long-lived program of the manual has a row for the events", () 
 });
 
 Deno.test(
-  "[system] the manual's programs outlive every event, and ten services stay listed through an outage",
+  "[system] long-running docs programs survive restarts, failover and outages, and service registrations persist",
   needs(LINUX, "python3", BEFORE_RELEASE),
   async (t) => {
     await using stage = await EventStage.open();

@@ -59,7 +59,7 @@ function said(program: Program, text: string): Promise<true> {
   });
 }
 
-Deno.test("live configuration is in force as soon as it is written", async () => {
+Deno.test("the live_config example prints the new configuration after each put and delete", async () => {
   await using stage = await Stage.open();
   await stage.kv.put("config/greeting", "Good morning");
   const program = stage.start("live_config");
@@ -70,74 +70,86 @@ Deno.test("live configuration is in force as soon as it is written", async () =>
   await until("the deletion to show", () => program.stdout.trimEnd().split("\n").length === 3);
 });
 
-Deno.test("a cron job runs on one host, and on the next when that one is gone", heavy, async () => {
-  await using stage = await Stage.open();
-  const first = stage.start("elected_cron", { env: { HOST_NAME: "one", EVERY_MS: "50" } });
-  await said(first, "one ran");
-  const second = stage.start("elected_cron", { env: { HOST_NAME: "two", EVERY_MS: "50" } });
-  await until(
-    "the second to wait",
-    async () => await stage.kv.count({ prefix: "raftkv/elections/" }) === 2,
-  );
-  assertEquals(second.stdout, "");
-  // Its lease would end by itself; the test does not wait for that.
-  const [lease] = await Array.fromAsync(stage.kv.leases());
-  await first.kill();
-  await (await stage.kv.adoptLease(lease!)).revoke();
-  await said(second, "two ran");
-  assertMatch(second.stdout, /^two leads with token \d+\n/);
-});
+Deno.test(
+  "the elected_cron example runs its job on one host, and fails over when that host dies",
+  heavy,
+  async () => {
+    await using stage = await Stage.open();
+    const first = stage.start("elected_cron", { env: { HOST_NAME: "one", EVERY_MS: "50" } });
+    await said(first, "one ran");
+    const second = stage.start("elected_cron", { env: { HOST_NAME: "two", EVERY_MS: "50" } });
+    await until(
+      "the second to wait",
+      async () => await stage.kv.count({ prefix: "raftkv/elections/" }) === 2,
+    );
+    assertEquals(second.stdout, "");
+    // Its lease would end by itself; the test does not wait for that.
+    const [lease] = await Array.fromAsync(stage.kv.leases());
+    await first.kill();
+    await (await stage.kv.adoptLease(lease!)).revoke();
+    await said(second, "two ran");
+    assertMatch(second.stdout, /^two leads with token \d+\n/);
+  },
+);
 
-Deno.test("a cron job outlives an outage that is longer than its leadership", heavy, async () => {
-  using ports = new Ports();
-  const directory = await Deno.makeTempDir();
-  const listen = `127.0.0.1:${ports.numbers[0]}`;
-  let kv = await RaftKV.open({ listen, directory });
-  const env = { EVERY_MS: "50", TTL_SECONDS: "1" };
-  await using one = startAt(kv.node.url, "elected_cron", { env: { ...env, HOST_NAME: "one" } });
-  await said(one, "one ran");
-  await using two = startAt(kv.node.url, "elected_cron", { env: { ...env, HOST_NAME: "two" } });
-  await until(
-    "the second to wait",
-    async () => await kv.count({ prefix: "raftkv/elections/" }) === 2,
-  );
-  await kv.close();
-  await said(one, "one leads no more");
-  kv = await RaftKV.open({ listen, directory });
-  const leads = (program: Program): boolean => {
-    assert(!program.hasEnded, program.stderr);
-    if (program === two) return two.stdout.includes("two ran");
-    return one.stdout.lastIndexOf("one ran") > one.stdout.indexOf("one leads no more");
-  };
-  // The claim that waited has the earlier place, unless the machine was too busy to keep it.
-  const leader = await until("either to lead", () => [two, one].find(leads) ?? null);
-  await leader.kill();
-  await until("the other to lead", () => leads(leader === one ? two : one));
-  await kv.close();
-  await Deno.remove(directory, { recursive: true });
-});
+Deno.test(
+  "the elected_cron example resumes after a store outage that outlasts its leadership lease",
+  heavy,
+  async () => {
+    using ports = new Ports();
+    const directory = await Deno.makeTempDir();
+    const listen = `127.0.0.1:${ports.numbers[0]}`;
+    let kv = await RaftKV.open({ listen, directory });
+    const env = { EVERY_MS: "50", TTL_SECONDS: "1" };
+    await using one = startAt(kv.node.url, "elected_cron", { env: { ...env, HOST_NAME: "one" } });
+    await said(one, "one ran");
+    await using two = startAt(kv.node.url, "elected_cron", { env: { ...env, HOST_NAME: "two" } });
+    await until(
+      "the second to wait",
+      async () => await kv.count({ prefix: "raftkv/elections/" }) === 2,
+    );
+    await kv.close();
+    await said(one, "one leads no more");
+    kv = await RaftKV.open({ listen, directory });
+    const leads = (program: Program): boolean => {
+      assert(!program.hasEnded, program.stderr);
+      if (program === two) return two.stdout.includes("two ran");
+      return one.stdout.lastIndexOf("one ran") > one.stdout.indexOf("one leads no more");
+    };
+    // The claim that waited has the earlier place, unless the machine was too busy to keep it.
+    const leader = await until("either to lead", () => [two, one].find(leads) ?? null);
+    await leader.kill();
+    await until("the other to lead", () => leads(leader === one ? two : one));
+    await kv.close();
+    await Deno.remove(directory, { recursive: true });
+  },
+);
 
-Deno.test("a daily job does not run again when its leader hands over", heavy, async () => {
-  await using stage = await Stage.open();
-  const start = (host: string) =>
-    stage.start("elected_cron", {
-      env: { HOST_NAME: host, EVERY_MS: "86400000", TTL_SECONDS: "600" },
-    });
-  let leader = start("one");
-  await said(leader, "one ran");
-  for (const host of ["two", "three"]) {
-    const next = start(host);
-    const queued = () => stage.kv.count({ prefix: "raftkv/elections/" });
-    await until(`${host} to wait`, async () => await queued() === 2);
-    leader.signal("SIGTERM");
-    assertEquals((await leader.ended).code, 0, leader.stderr);
-    await said(next, `${host} leads with`);
-    leader = next;
-  }
-  assertEquals((await stage.kv.get("cron/last-run"))?.version, 1);
-});
+Deno.test(
+  "the elected_cron example does not rerun a daily job when leadership passes to another host",
+  heavy,
+  async () => {
+    await using stage = await Stage.open();
+    const start = (host: string) =>
+      stage.start("elected_cron", {
+        env: { HOST_NAME: host, EVERY_MS: "86400000", TTL_SECONDS: "600" },
+      });
+    let leader = start("one");
+    await said(leader, "one ran");
+    for (const host of ["two", "three"]) {
+      const next = start(host);
+      const queued = () => stage.kv.count({ prefix: "raftkv/elections/" });
+      await until(`${host} to wait`, async () => await queued() === 2);
+      leader.signal("SIGTERM");
+      assertEquals((await leader.ended).code, 0, leader.stderr);
+      await said(next, `${host} leads with`);
+      leader = next;
+    }
+    assertEquals((await stage.kv.get("cron/last-run"))?.version, 1);
+  },
+);
 
-Deno.test("a lock that is lost during the last step is no success", async () => {
+Deno.test("the distributed_lock example exits with 1 if it loses its lock during the last step", async () => {
   await using stage = await Stage.open();
   // Over HTTP, the proxy sees each write. It frees the lock before it passes on the last one.
   await using proxy = Deno.serve(
@@ -158,7 +170,7 @@ Deno.test("a lock that is lost during the last step is no success", async () => 
   assertMatch(program.stdout, /sent invoice 3\n$/);
 });
 
-Deno.test("a lock is held around the work, and let go behind it", async () => {
+Deno.test("the distributed_lock example holds the lock while it works and releases it afterwards", async () => {
   await using stage = await Stage.open();
   const program = stage.start("distributed_lock");
   assertEquals((await program.ended).code, 0, program.stderr);
@@ -166,17 +178,21 @@ Deno.test("a lock is held around the work, and let go behind it", async () => {
   assertEquals(await stage.kv.count({ prefix: "raftkv/locks/" }), 0);
 });
 
-Deno.test("a service is listed for as long as it lives", heavy, async () => {
-  await using stage = await Stage.open();
-  const follower = stage.start("service_registry", { args: ["follow", "api"] });
-  await said(follower, "none");
-  const service = stage.start("service_registry", { args: ["register", "api", "http://a.test"] });
-  await said(follower, "http://a.test");
-  await service.kill();
-  await until("the entry to end", () => follower.stdout.trimEnd().endsWith("none") || null);
-});
+Deno.test(
+  "the service_registry example lists a service until its process is killed",
+  heavy,
+  async () => {
+    await using stage = await Stage.open();
+    const follower = stage.start("service_registry", { args: ["follow", "api"] });
+    await said(follower, "none");
+    const service = stage.start("service_registry", { args: ["register", "api", "http://a.test"] });
+    await said(follower, "http://a.test");
+    await service.kill();
+    await until("the entry to end", () => follower.stdout.trimEnd().endsWith("none") || null);
+  },
+);
 
-Deno.test("a limit is counted by all together", async () => {
+Deno.test("the rate_limiter example shares one limit across processes", async () => {
   await using stage = await Stage.open();
   const first = stage.start("rate_limiter", { args: ["alice", "2"] });
   await first.ended;
@@ -186,7 +202,7 @@ Deno.test("a limit is counted by all together", async () => {
   assertEquals(words, ["allowed", "allowed", "allowed", "refused"], second.stderr);
 });
 
-Deno.test("a page of feature flags gets all flags at the start and after a change", async () => {
+Deno.test("the feature_flags example streams all flags over SSE on connect and after a change", async () => {
   await using stage = await Stage.open();
   await stage.kv.put("flags/dark-mode", "on");
   const program = stage.start("feature_flags", { env: { PORT: "0" } });
@@ -202,7 +218,7 @@ Deno.test("a page of feature flags gets all flags at the start and after a chang
 });
 
 Deno.test(
-  "[system] a page of feature flags shows in a browser what is written, without a reload",
+  "[system] the feature_flags example's page shows flag changes in a browser without a reload",
   needs("chromium"),
   async () => {
     await using stage = await Stage.open();
@@ -225,21 +241,25 @@ Deno.test(
   },
 );
 
-Deno.test("a Hono app serves its store to those who have the password", heavy, async () => {
-  await using stage = await Stage.open();
-  const program = stage.start("hono_app", { env: { PORT: "0", PASSWORD: "secret" } });
-  await said(program, "/store/");
-  const url = `http://127.0.0.1:${/localhost:(\d+)/.exec(program.stdout)![1]}`;
-  assertEquals(await (await fetch(url)).text(), "Visit 1\n");
-  const read = async (authorization: string) =>
-    await (await fetch(`${url}/store/v1/kv/visits`, { headers: { authorization } })).text();
-  assertMatch(await read(`Basic ${btoa("admin:secret")}`), /"value":1/);
-  assertMatch(await read("Bearer secret"), /"value":1/);
-  assertEquals(await read("Bearer guess"), "Unauthorized");
-});
+Deno.test(
+  "the hono_app example serves the mounted store API only with the right password",
+  heavy,
+  async () => {
+    await using stage = await Stage.open();
+    const program = stage.start("hono_app", { env: { PORT: "0", PASSWORD: "secret" } });
+    await said(program, "/store/");
+    const url = `http://127.0.0.1:${/localhost:(\d+)/.exec(program.stdout)![1]}`;
+    assertEquals(await (await fetch(url)).text(), "Visit 1\n");
+    const read = async (authorization: string) =>
+      await (await fetch(`${url}/store/v1/kv/visits`, { headers: { authorization } })).text();
+    assertMatch(await read(`Basic ${btoa("admin:secret")}`), /"value":1/);
+    assertMatch(await read("Bearer secret"), /"value":1/);
+    assertEquals(await read("Bearer guess"), "Unauthorized");
+  },
+);
 
 Deno.test(
-  "a worker sends each welcome mail, shows the one that fails, and ends on SIGTERM",
+  "the background_jobs example sends each mail once, reports the failing job, and exits on SIGTERM",
   heavy,
   async () => {
     await using stage = await Stage.open();
@@ -263,7 +283,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a ledger books a repeated transfer once, refuses an overdraft, and ends on SIGTERM",
+  "the ledger example applies a repeated transfer once, rejects an overdraft, and exits on SIGTERM",
   heavy,
   async () => {
     await using stage = await Stage.open();

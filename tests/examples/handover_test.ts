@@ -43,7 +43,7 @@ class LossyRelay implements Disposable {
 }
 
 Deno.test(
-  "the guide's leader resigns on SIGTERM while its write has no response",
+  "the coordination guide's election program resigns on SIGTERM even while a write awaits its response",
   heavy,
   async () => {
     await using kv = await RaftKV.open({ listen: "127.0.0.1:0" });

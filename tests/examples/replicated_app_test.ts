@@ -32,19 +32,21 @@ Deno.test(
     await using hosts = new GuestbookHosts(project);
     await using visitors = new Visitors(hosts);
     const steps: Record<string, () => Promise<void>> = {
-      "one command starts three copies, and Ctrl-C stops them": () =>
+      "one command starts three app instances, and Ctrl-C stops them": () =>
         runThreeCopies(project, lines.at(-1)!),
-      "a copy grows to three under load": () => grow(hosts, visitors),
+      "a single app instance grows to three under load": () => grow(hosts, visitors),
       "a failed start is reported with exit code 1": () => failToStart(hosts),
       "a blocked app thread at the leader causes no election": () =>
         blockLeader(project, { hosts, visitors }),
-      "the other copies go on when the leader is killed": () => killLeader(hosts, visitors),
+      "the other app instances keep serving when the leader is killed": () =>
+        killLeader(hosts, visitors),
       "a rolling restart finishes the requests in flight": () => restartAll(hosts, visitors),
       "every acknowledged note is stored once": () => checkNotes(hosts, visitors),
       "a copy that restarts at another address moves its member there": () => moveMember(hosts),
-      "a copy whose member stops reports it with exit code 1": () => removeMember(hosts),
+      "an app instance whose node is removed from the cluster exits with code 1": () =>
+        removeMember(hosts),
       "a note that a stop cuts off gets a 503": () => cutOffNote(hosts),
-      "a copy uses TLS for its member's port": () => useTls(project, hosts),
+      "an app instance serves its embedded node's port over TLS": () => useTls(project, hosts),
     };
     for (const [name, step] of Object.entries(steps)) if (!await t.step(name, step)) return;
   },

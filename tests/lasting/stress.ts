@@ -30,7 +30,7 @@ if (!chosen.every((name) => all.includes(name))) {
 }
 
 Deno.test(
-  "[system] a state that lasts costs a constant",
+  "[system] resource use of nodes and clients does not grow while a fault or other condition persists",
   needs(NETWORK_NAMESPACES, "node"),
   async () => {
     using directory = new TemporaryDirectory();

@@ -9,7 +9,7 @@ import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { LINUX, needs } from "../support/needs.ts";
 
 Deno.test(
-  "[system] an archive has binary, licences, completions and checksum",
+  "[system] a release archive contains the binary, licences and shell completions, and matches SHA256SUMS",
   needs(LINUX, "tar"),
   async () => {
     using stack = new DisposableStack();

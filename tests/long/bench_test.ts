@@ -21,35 +21,39 @@ const SYSTEMS = [
 ] as const;
 
 for (const { name, start, programs, count } of SYSTEMS) {
-  Deno.test(`[system] The bench measures ${name} from end to end`, needs(...programs), async () => {
-    await using site = new InProcessCluster();
-    const scale = {
-      rounds: 1,
-      seconds: 1,
-      kills: 1,
-      memory: 2,
-      idle: 1,
-      imported: 1_000,
-      keys: 1_000,
-    };
-    const field = { starts: [() => start({ ...SETUPS.at(-1)!, site })], scale, onStep: () => {} };
-    const parts = [
-      clusterRows(field, ["loads", "more", "outages"]),
-      idleRows(field),
-      memoryRows(field),
-      largeStoreRows(field),
-    ];
-    const measured = [];
-    for (const rows of parts) {
-      for await (const row of rows) if (name in row.figures) measured.push(row);
-    }
-    for (const { work, figures } of measured) assert(figures[name]!.median > 0, work);
-    assertEquals(measured.length, count);
-  });
+  Deno.test(
+    `[system] the benchmark suite produces a positive figure for every workload of ${name}`,
+    needs(...programs),
+    async () => {
+      await using site = new InProcessCluster();
+      const scale = {
+        rounds: 1,
+        seconds: 1,
+        kills: 1,
+        memory: 2,
+        idle: 1,
+        imported: 1_000,
+        keys: 1_000,
+      };
+      const field = { starts: [() => start({ ...SETUPS.at(-1)!, site })], scale, onStep: () => {} };
+      const parts = [
+        clusterRows(field, ["loads", "more", "outages"]),
+        idleRows(field),
+        memoryRows(field),
+        largeStoreRows(field),
+      ];
+      const measured = [];
+      for (const rows of parts) {
+        for await (const row of rows) if (name in row.figures) measured.push(row);
+      }
+      for (const { work, figures } of measured) assert(figures[name]!.median > 0, work);
+      assertEquals(measured.length, count);
+    },
+  );
 }
 
 Deno.test(
-  "[system] The bench measures the commands, and the calls of Kubernetes",
+  "[system] the benchmark suite produces figures for CLI commands and for Kubernetes-style etcd calls",
   needs(ETCD),
   async () => {
     await using site = new InProcessCluster();
@@ -74,7 +78,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] The bench goes on after a table has failed, and exits with 1",
+  "[system] bench/compare.ts continues after one benchmark table fails, and exits with 1",
   slow,
   async () => {
     using programs = new TemporaryDirectory();

@@ -8,11 +8,11 @@ import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { until } from "../support/harness/until.ts";
 
-Deno.test("the books are right after 36 killed and 4 hung leaders", async () => {
+Deno.test("a bank workload through raftkv proxy keeps correct balances across 36 leader kills and 4 leader hangs", async () => {
   await bankThrough(Array.from({ length: 40 }, (_, round) => round % 10 === 5 ? "hang" : "kill"));
 });
 
-Deno.test("1,000 watches of ten keys each outlast the death of every node", async () => {
+Deno.test("1,000 watches through raftkv proxy keep delivering changes as each node is killed in turn", async () => {
   await using cluster = await Cluster.start();
   await using proxy = await startProxy(cluster.urls);
   using kv = await openRemote(proxy.url);
@@ -34,7 +34,7 @@ Deno.test("1,000 watches of ten keys each outlast the death of every node", asyn
   await Promise.all(readers.map((each) => each.cancel()));
 });
 
-Deno.test("restarts of the proxy under load count nothing twice, and end no watch", async () => {
+Deno.test("restarting raftkv proxy under load applies no increment twice and closes no watch", async () => {
   using ports = new Ports();
   await using cluster = await Cluster.start();
   await using proxies = new AsyncDisposableStack();

@@ -4,7 +4,7 @@ import { assertEquals, assertGreater } from "@std/assert";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { until } from "../support/harness/until.ts";
 
-Deno.test("a node's disk holds a few snapshots and segments, however much was written", async () => {
+Deno.test("a node's data directory stays under 110 MB after 150 MB of overwrites with compaction", async () => {
   await using cluster = await Cluster.start(["--snapshot-log-bytes-min", "4000000"]);
   const { client } = await cluster.leader();
   const megabyte = "x".repeat(1_000_000);

@@ -2,6 +2,6 @@
 
 import { compareWithNode } from "../server/listener/http1_differences.ts";
 
-Deno.test("requests are the same to Node's parser, but for the differences listed", async () => {
+Deno.test("the HTTP/1 parser agrees with Node's on 200,000 random requests, apart from listed differences", async () => {
   for (let seed = 1; seed <= 100; seed++) await compareWithNode(2_000, seed);
 });

@@ -14,7 +14,7 @@ import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";
 
 Deno.test(
-  "[system] every way works with Deno alone or Node alone",
+  "[system] every installation method works with only Deno or only Node installed",
   needs("npm", "git", "ps"),
   async (t) => {
     await using sources = await buildSources();
@@ -23,7 +23,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the packages for npm keep their promises",
+  "[system] the installed npm packages run the client and CLI, and pass on exit codes and signals",
   needs("npm", "git", "ps"),
   async (t) => {
     await using sources = await buildSources();
@@ -36,7 +36,7 @@ Deno.test(
       home.write("main.mjs", program.replace("http://localhost:8001", cluster.urls[0]!));
       assertEquals(await home.run("node main.mjs"), "postgres.internal\n");
     });
-    await t.step("a Deno KV file moves out and in", async () => {
+    await t.step("raftkv exports to a Deno KV file and imports it again", async () => {
       await using cluster = await home.startCluster(["raftkv cluster"]);
       const lines = ["export --deno-kv a.db", "import a.db --database copy"];
       assertStringIncludes(
@@ -47,7 +47,10 @@ Deno.test(
     await t.step("the launcher returns the exit code", async () => {
       assertEquals(await home.run("raftkv no-such-command; echo $?"), "2\n");
     });
-    await t.step("serve has the flags of V8, and ends with a killed launcher", () => serve(home));
+    await t.step(
+      "raftkv serve runs with the V8 flags, and exits when its npm launcher is killed",
+      () => serve(home),
+    );
     const npx = WAYS.find(({ name }) => name === "npx")?.lines[0] ?? "";
     const ends = [
       ["raftkv cluster", "SIGINT"],
@@ -71,7 +74,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a linked clone works without JSR, and leaves the project's @std alone",
+  "[system] a project that links a local clone runs without JSR, and its own @std imports are not remapped",
   needs("npm"),
   async () => {
     await using empty = new LocalJsr();
@@ -89,7 +92,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a release needs fresh pages, and tests that pass with @std from JSR",
+  "[system] deno task release publishes nothing if the built dashboard is stale or tests fail with @std from JSR",
   needs("npm"),
   async () => {
     await using jsr = new LocalJsr();

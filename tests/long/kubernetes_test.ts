@@ -7,7 +7,7 @@ import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs } from "../support/needs.ts";
 
 Deno.test(
-  "[system] the pods start closed, get ready, and come back after lost volumes",
+  "[system] the pods of deploy/kubernetes.yaml start secured, become ready, and recover from lost volumes",
   needs(NETWORK_NAMESPACES),
   async () => {
     using directory = new TemporaryDirectory();

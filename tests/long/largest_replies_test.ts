@@ -5,7 +5,7 @@ import { LIMITS } from "@raftkv/core";
 import { openKv } from "@raftkv/denokv";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 
-Deno.test("a client reads the largest replies and the events of the largest values", async () => {
+Deno.test("a client can get, list and watch maximum-size values whose JSON encoding is six times as large", async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   const client = site.connect(node, { timeoutMs: 60_000 });

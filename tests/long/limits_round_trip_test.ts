@@ -11,24 +11,24 @@ import {
 
 for (const version of VERSIONS.slice(0, -1)) {
   for (const name of LIMIT_NAMES) {
-    Deno.test(`version ${version} restores a state below, at and above the limit of ${name}`, () => {
+    Deno.test(`a version ${version} store refuses only commands above the limit on ${name}, and its snapshot still restores`, () => {
       checkLimit(name, version);
     });
   }
 }
 
-Deno.test("many states are restored whichever limits they combine", () => {
+Deno.test("snapshots round-trip for 100 random states that combine several size limits", () => {
   checkCombinedLimits({ seed: 2, numRuns: 100 });
 });
 
 for (const version of VERSIONS.slice(1)) {
-  Deno.test(`version ${version} restores a session that is full of the largest replies`, () => {
+  Deno.test(`at cluster version ${version}, a snapshot round-trips a session full of maximum-size cached replies`, () => {
     const store = new Subject(version);
     cacheLargestReplies(store, LIMITS.sessionAnswersMax + 1);
     store.restart();
   });
 
-  Deno.test(`version ${version} restores full tables of sessions, idempotency keys and tokens`, () => {
+  Deno.test(`at cluster version ${version}, a snapshot round-trips full tables of sessions, idempotency keys and tokens`, () => {
     const store = new Subject(version);
     const fill = (limit: number, add: (name: string) => void) => {
       for (let count = 1; count <= limit + 1; count++) {

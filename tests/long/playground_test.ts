@@ -5,7 +5,7 @@ import { Cluster } from "../support/harness/processes/cluster.ts";
 import { needs } from "../support/needs.ts";
 
 Deno.test(
-  "[system] the playground shows its first picture, and the time is printed",
+  "[system] the playground page renders a cluster with a leader, and its load time is logged",
   needs("chromium"),
   async () => {
     await using cluster = await Cluster.start();

@@ -6,7 +6,7 @@ import { LocalJsr } from "../support/harness/install/local_jsr.ts";
 import { Shell } from "../support/harness/install/shell.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 
-Deno.test("the variable of the manual lets Deno fetch through a proxy that inspects TLS", async () => {
+Deno.test("DENO_CERT, as docs/installation.md advises, lets Deno fetch packages through a TLS-inspecting proxy", async () => {
   using directory = new TemporaryDirectory();
   const { path } = directory;
   await new Shell(CHECKOUT).run(`deno task raftkv certs '${path}/pki'`);

@@ -10,7 +10,7 @@ import { drain, failAll, listen } from "../support/client/failed_messages.ts";
 
 const MESSAGES = 100_000;
 
-Deno.test("100,000 failed messages are shown with a few requests, and each is retried once", () =>
+Deno.test("100,000 failed queue messages are paged without loading them all, and queue retry --all redelivers each once", () =>
   withNode(async ({ env, command }) => {
     const options = { endpoints: [env.RAFTKV_ENDPOINTS!], timeoutMs: 60_000 };
     await using kv = await openKv(options);

@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import { runSeeds as runNodeSeeds } from "../sim/nodes/run_seeds.ts";
 import { runSeeds } from "../support/sim/run_seeds.ts";
 
-Deno.test("no invariant is broken in seeds 101 to 300", async () => {
+Deno.test("the cluster simulation violates no invariant with seeds 101 to 300", async () => {
   assertEquals(await runSeeds(101, 200), []);
 });
 

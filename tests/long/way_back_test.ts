@@ -14,7 +14,7 @@ import { needs } from "../support/needs.ts";
 
 for (const release of OUTDATED_RELEASES.slice(0, -1)) {
   Deno.test(
-    `[system] ${release}: a directory opens until the upgrade, and is then refused unchanged`,
+    `[system] ${release}: this old release opens a newer data directory until the cluster version rises, then rejects it unmodified`,
     needs(historyOf(release)),
     () => withProgramOf(release, rollBack),
   );
@@ -22,7 +22,7 @@ for (const release of OUTDATED_RELEASES.slice(0, -1)) {
 
 for (const release of OUTDATED_RELEASES) {
   Deno.test(
-    `[system] ${release}: a node that joins an upgraded cluster never votes`,
+    `[system] ${release}: a node of this old release that joins an upgraded cluster is refused and never becomes a voter`,
     needs(historyOf(release)),
     () => withProgramOf(release, joinUpgraded),
   );
@@ -30,17 +30,17 @@ for (const release of OUTDATED_RELEASES) {
 
 for (const release of RELEASES) {
   Deno.test(
-    `[system] ${release}: a member with data keeps empty nodes from founding a store`,
+    `[system] ${release}: wiped nodes exit instead of bootstrapping a new cluster while a member on this old release has the data`,
     needs(historyOf(release)),
     () => withProgramOf(release, loseVolumes),
   );
   Deno.test(
-    `[system] ${release}: a member that has healed goes back to it`,
+    `[system] ${release}: a member that rejoined after losing its disk can be downgraded to this old release`,
     needs(historyOf(release)),
     () => withProgramOf(release, healAndGoBack),
   );
   Deno.test(
-    `[system] ${release}: an earlier backup leads back to it after the upgrade`,
+    `[system] ${release}: restoring a pre-upgrade backup allows a downgrade to this old release`,
     needs(historyOf(release)),
     () => withProgramOf(release, restoreAndGoBack),
   );

@@ -22,7 +22,7 @@ const TRAPS = `for name in HUP INT; do trap "echo $name" $name; done
   echo ready; while read -t 0.05 || [ $? -gt 128 ]; do :; done`;
 
 Deno.test(
-  "[system] run and register pass signals on unchanged, and exit as the program",
+  "[system] raftkv run and raftkv register forward signals to the child process and exit with its status",
   needs("bash"),
   () =>
     withNode(async ({ env, kv }) => {
@@ -43,7 +43,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the program of run has no token, and keeps the variables that are set",
+  "[system] raftkv run hides RaftKV tokens from the child process and does not override variables that are already set",
   needs("env"),
   () =>
     withToken({ read: ["env/"], write: [] }, async ({ env: own, kv }) => {
@@ -63,7 +63,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] nginx reloads from a folder that went through sync and pull",
+  "[system] raftkv pull --watch reloads nginx with a configuration uploaded by raftkv sync",
   needs("nginx"),
   () =>
     withNode(async ({ env, command }) => {

@@ -19,7 +19,7 @@ function runScript(
 }
 
 Deno.test(
-  "a client learns only the members that it may reach without a prompt",
+  "a client's endpoint discovery adds only the members that --allow-net permits",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -38,7 +38,7 @@ Deno.test(
 );
 
 Deno.test(
-  "tests that share a client pass the sanitizer without access to the environment",
+  "a client shared between Deno tests passes the resource sanitizer without --allow-env",
   heavy,
   async () => {
     await using site = new InProcessCluster();

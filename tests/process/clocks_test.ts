@@ -24,7 +24,7 @@ const upgraded = (node: ServedNode) =>
   node.report("deadlines", (report) => report.event === "cluster_version" && report.version >= 3);
 
 Deno.test(
-  "[system] a leader whose clock is ahead deletes no live key, and the others report it",
+  "[system] a leader whose clock runs two hours ahead expires no key early, and the other nodes report the skew",
   slow,
   async () => {
     let nodes = 0;
@@ -65,7 +65,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] one member postpones the cluster version; after it, a quorum uses a new feature",
+  "[system] one member's --cluster-version-max blocks a version upgrade; once upgraded, a quorum can use the new feature",
   slow,
   async () => {
     await using cluster = await Cluster.start(["--cluster-version-max", "2"]);

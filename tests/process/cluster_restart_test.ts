@@ -77,56 +77,66 @@ function settingsIn(home: string): Variables {
   };
 }
 
-Deno.test("[system] the local cluster starts again with its data", needs(LINUX), async (t) => {
-  using user = new User();
-  const { home, env } = user;
-  const assertData = async () => assertEquals(await user.run("get", "name", "--raw"), "kept");
-  const backup = `${home}/monday.backup`;
-  await user.run("certs", `${home}/pki`);
-  await user.withCluster({}, async () => {
-    await user.run("put", "name", "kept");
-    env.RAFTKV_TOKEN = await user.run("auth", "enable");
-  });
-
-  await t.step("with every file of credentials, and mutual TLS", () => {
-    env.RAFTKV_CACERT = `${home}/pki/ca.crt`;
-    env.RAFTKV_CLIENT_CERT = `${home}/pki/n2.crt`;
-    env.RAFTKV_CLIENT_KEY = `${home}/pki/n2.key`;
-    return user.withCluster(settingsIn(home), async (cluster) => {
-      await assertData();
-      await user.run("snapshot", "save", backup);
-      await until("a scheduled backup", () => cluster.stdout.includes("saved a backup"));
+Deno.test(
+  "[system] raftkv cluster restarts with its data after TLS changes, member removal, recovery and restore",
+  needs(LINUX),
+  async (t) => {
+    using user = new User();
+    const { home, env } = user;
+    const assertData = async () => assertEquals(await user.run("get", "name", "--raw"), "kept");
+    const backup = `${home}/monday.backup`;
+    await user.run("certs", `${home}/pki`);
+    await user.withCluster({}, async () => {
+      await user.run("put", "name", "kept");
+      env.RAFTKV_TOKEN = await user.run("auth", "enable");
     });
-  });
 
-  await t.step("without those files and a token, after the loss of a directory", () => {
-    for (const name of ["CACERT", "CLIENT_CERT", "CLIENT_KEY"]) delete env[`RAFTKV_${name}`];
-    Deno.removeSync(`${home}/data/n3`, { recursive: true });
-    return user.withCluster({ RAFTKV_TOKEN_FILE: `${home}/missing` }, async (cluster) => {
-      assertMatch(cluster.stdout, /Requests need a token/);
-      await assertData();
-      // A request that n3 takes just before its exit would have an unknown outcome.
-      await until("n3 to exit", () => (cluster.stdout + cluster.stderr).includes("not restarted"));
-      await user.run("member", "remove", "n3");
+    await t.step("restarts with all credential files and mutual TLS", () => {
+      env.RAFTKV_CACERT = `${home}/pki/ca.crt`;
+      env.RAFTKV_CLIENT_CERT = `${home}/pki/n2.crt`;
+      env.RAFTKV_CLIENT_KEY = `${home}/pki/n2.key`;
+      return user.withCluster(settingsIn(home), async (cluster) => {
+        await assertData();
+        await user.run("snapshot", "save", backup);
+        await until("a scheduled backup", () => cluster.stdout.includes("saved a backup"));
+      });
     });
-  });
 
-  await t.step("after the removal of a member", () => user.withCluster({}, assertData));
+    await t.step(
+      "restarts without the credential files or a token after one node's directory is lost",
+      () => {
+        for (const name of ["CACERT", "CLIENT_CERT", "CLIENT_KEY"]) delete env[`RAFTKV_${name}`];
+        Deno.removeSync(`${home}/data/n3`, { recursive: true });
+        return user.withCluster({ RAFTKV_TOKEN_FILE: `${home}/missing` }, async (cluster) => {
+          assertMatch(cluster.stdout, /Requests need a token/);
+          await assertData();
+          // A request that n3 takes just before its exit would have an unknown outcome.
+          await until(
+            "n3 to exit",
+            () => (cluster.stdout + cluster.stderr).includes("not restarted"),
+          );
+          await user.run("member", "remove", "n3");
+        });
+      },
+    );
 
-  await t.step("after a recovery from one member", async () => {
-    for (const id of ["n1", "n3"]) rmSync(`${home}/data/${id}`, { recursive: true, force: true });
-    await user.run("recover", "--force-new-cluster", "--data", `${home}/data/n2`, "--yes");
-    await user.withCluster({}, async (cluster) => {
-      await assertData();
-      assertMatch(cluster.stderr, /not starting n1, n3/);
+    await t.step("after the removal of a member", () => user.withCluster({}, assertData));
+
+    await t.step("after a recovery from one member", async () => {
+      for (const id of ["n1", "n3"]) rmSync(`${home}/data/${id}`, { recursive: true, force: true });
+      await user.run("recover", "--force-new-cluster", "--data", `${home}/data/n2`, "--yes");
+      await user.withCluster({}, async (cluster) => {
+        await assertData();
+        assertMatch(cluster.stderr, /not starting n1, n3/);
+      });
     });
-  });
 
-  await t.step("after a restore", async () => {
-    const [block] = readBlocks("docs/backup.md", "Restore the local cluster");
-    const lines = block!.replace(/800(\d)/g, (_, n) => `${user.ports[n - 1]}`);
-    const command = `raftkv() { "${Deno.execPath()}" run -A "${MAIN}" "$@"; }`;
-    await runOrThrow("sh", ["-ec", `${command}\n${lines}`], { cwd: home });
-    await user.withCluster({}, assertData);
-  });
-});
+    await t.step("after a restore", async () => {
+      const [block] = readBlocks("docs/backup.md", "Restore the local cluster");
+      const lines = block!.replace(/800(\d)/g, (_, n) => `${user.ports[n - 1]}`);
+      const command = `raftkv() { "${Deno.execPath()}" run -A "${MAIN}" "$@"; }`;
+      await runOrThrow("sh", ["-ec", `${command}\n${lines}`], { cwd: home });
+      await user.withCluster({}, assertData);
+    });
+  },
+);

@@ -29,7 +29,7 @@ async function assertRefused(program: Program, message: RegExp): Promise<void> {
 }
 
 Deno.test(
-  "raftkv cluster says who leads, where and what to try; Ctrl-C stops it, a second start carries on",
+  "raftkv cluster prints the leader, URLs and a sample command, stops on Ctrl-C, and keeps its data on restart",
   heavy,
   async () => {
     await using place = new ClusterTask();
@@ -63,7 +63,7 @@ Deno.test(
   },
 );
 
-Deno.test("a node that is killed is started again, and the cluster says so", heavy, async () => {
+Deno.test("raftkv cluster restarts a killed node and logs the restart", heavy, async () => {
   await using place = new ClusterTask();
   const [port = 0] = place.ports();
   const program = await place.up();
@@ -79,29 +79,33 @@ Deno.test("a node that is killed is started again, and the cluster says so", hea
   assertEquals(await get(port), "before");
 });
 
-Deno.test("nodes do not outlive a cluster that is killed", heavy, async () => {
+Deno.test("node processes exit when the raftkv cluster process is killed", heavy, async () => {
   await using place = new ClusterTask();
   const program = await place.up({ isTask: false });
   await program.kill();
   await place.empty();
 });
 
-Deno.test("a port that is taken is one clear line", heavy, async () => {
+Deno.test("raftkv cluster exits with a one-line error if a port is in use", heavy, async () => {
   await using place = new ClusterTask();
   const [, port = 0] = place.ports();
   using _taken = Deno.listen({ hostname: "127.0.0.1", port });
   await assertRefused(place.start(), new RegExp(`Cannot start n2: .*${port}`));
 });
 
-Deno.test("a directory that cannot be made is one clear line", heavy, async () => {
-  await using place = new ClusterTask();
-  const file = `${place.directory}/file`;
-  await Deno.writeTextFile(file, "");
-  await assertRefused(place.start({ data: `${file}/data` }), /Cannot start n[123]: .*file\/data/);
-});
+Deno.test(
+  "raftkv cluster exits with a one-line error if it cannot create the data directory",
+  heavy,
+  async () => {
+    await using place = new ClusterTask();
+    const file = `${place.directory}/file`;
+    await Deno.writeTextFile(file, "");
+    await assertRefused(place.start({ data: `${file}/data` }), /Cannot start n[123]: .*file\/data/);
+  },
+);
 
 Deno.test(
-  "a directory in use by another process is one clear line, and that one goes on",
+  "a second raftkv cluster on the same directory exits with a one-line error, and the first keeps serving",
   heavy,
   async () => {
     await using place = new ClusterTask();

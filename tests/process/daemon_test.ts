@@ -13,7 +13,7 @@ const SERVE =
   `exec env --default-signal=HUP '${Deno.execPath()}' run -qA '${MAIN}' serve --data :memory:`;
 
 Deno.test(
-  "[system] after SIGHUP a daemon keeps running, and uses its new credentials",
+  "[system] a node without a terminal survives SIGHUP and still reloads its secret file",
   needs(LINUX),
   async () => {
     using directory = new TemporaryDirectory();
@@ -29,7 +29,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] SIGHUP stops a node that has a terminal, whatever its input",
+  "[system] SIGHUP stops a node that has a controlling terminal, even if stdin is /dev/null",
   needs(LINUX, "script"),
   async () => {
     const line = `${SERVE} --listen 0 < /dev/null`;
@@ -46,7 +46,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a node names the address that its machine lacks",
+  "[system] serve exits with 1 and names the --listen address if the machine does not have that address",
   needs(NETWORK_NAMESPACES),
   async () => {
     // The loopback interface of a new namespace is down.

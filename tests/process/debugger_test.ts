@@ -15,7 +15,7 @@ const IN_OWN_NETWORK = ["--net", "sh", "-c", 'ip link set lo up && exec "$@"', "
 const RAFTKV = [Deno.execPath(), "run", "--allow-all", MAIN];
 
 Deno.test(
-  "[system] a node, and a command that watches it, close the debugger that SIGUSR1 opens",
+  "[system] serve, watch, run and lock close the Deno inspector port that SIGUSR1 opens",
   NEEDS,
   async () => {
     const serve = ["serve", "--listen", "127.0.0.1:8001", "--data", ":memory:"];
@@ -58,12 +58,16 @@ Deno.test(
   },
 );
 
-Deno.test("[system] a proxy closes the debugger that SIGUSR1 opens", NEEDS, async () => {
-  await using proxy = new Program("unshare", [...IN_OWN_NETWORK, ...RAFTKV, "proxy"]);
-  await until("it to listen", () => proxy.stdout.includes("forwarding"));
-  await assertClosesDebugger(proxy);
-  await assertStops(proxy);
-});
+Deno.test(
+  "[system] raftkv proxy closes the Deno inspector port that SIGUSR1 opens",
+  NEEDS,
+  async () => {
+    await using proxy = new Program("unshare", [...IN_OWN_NETWORK, ...RAFTKV, "proxy"]);
+    await until("it to listen", () => proxy.stdout.includes("forwarding"));
+    await assertClosesDebugger(proxy);
+    await assertStops(proxy);
+  },
+);
 
 async function assertClosesDebugger(program: Program): Promise<void> {
   // Deno listens for the signal only after half a second.

@@ -8,7 +8,7 @@ import { Load } from "./load.ts";
 import { slow } from "../support/needs.ts";
 
 Deno.test(
-  "[system] a byte flipped on one node while it is down costs the cluster nothing, and the node is whole again",
+  "[system] a node whose log was corrupted while it was down repairs it from its peers, and no write is lost",
   slow,
   async () => {
     await using cluster = await Cluster.start();

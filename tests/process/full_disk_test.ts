@@ -12,7 +12,7 @@ import { needs } from "../support/needs.ts";
 const SMALL_DISK = await facility(() => mountSmallDisk(64));
 
 Deno.test(
-  "[system] a full disk is answered with 507, reads and deletes go on, and writes do when there is room",
+  "[system] on a full disk, puts get 507 while reads and deletes work, and puts resume once there is free space",
   needs(SMALL_DISK),
   async () => {
     await using disk = await mountSmallDisk(16 * 1_024);

@@ -14,7 +14,7 @@ async function stopCleanly(node: ServedNode): Promise<void> {
 }
 
 Deno.test(
-  "[system] a leader that is stopped hands over: no write fails, and no timeout is waited for",
+  "[system] a leader transfers leadership on SIGTERM without waiting for an election timeout, and no write fails",
   slow,
   async () => {
     await using cluster = await Cluster.startSteady();
@@ -34,7 +34,7 @@ Deno.test(
 
 // [T-4]
 Deno.test(
-  "[system] the other nodes answer every write while a leader leaves, one leader after the other",
+  "[system] writes sent to followers succeed without retries while two successive leaders shut down",
   slow,
   async () => {
     await using cluster = await Cluster.startSteady();
@@ -74,7 +74,11 @@ async function write(url: string, signal: AbortSignal): Promise<string[]> {
   return failures;
 }
 
-Deno.test("nodes that are stopped together wait for nobody to take over", heavy, async () => {
-  await using cluster = await Cluster.startSteady();
-  await Promise.all(cluster.nodes.map(stopCleanly));
-});
+Deno.test(
+  "nodes that all get SIGTERM at once exit cleanly without waiting for a leadership transfer",
+  heavy,
+  async () => {
+    await using cluster = await Cluster.startSteady();
+    await Promise.all(cluster.nodes.map(stopCleanly));
+  },
+);

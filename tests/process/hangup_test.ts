@@ -17,9 +17,9 @@ const NOHUP = "nohup </dev/null";
 /** Ways to start a node: the words before its command, and its permissions. */
 const STARTS = [
   { name: "by nohup", lead: NOHUP, mayAll: true, stays: true },
-  { name: "as it is", lead: "", mayAll: true, stays: false },
+  { name: "without nohup", lead: "", mayAll: true, stays: false },
   // The node cannot read its ignored signals, only that it has no terminal.
-  { name: "by nohup, with few permissions", lead: NOHUP, mayAll: false, stays: true },
+  { name: "by nohup with restricted Deno permissions", lead: NOHUP, mayAll: false, stays: true },
 ];
 
 for (const { name, lead, mayAll, stays } of STARTS) {
@@ -53,7 +53,7 @@ for (const { name, lead, mayAll, stays } of STARTS) {
 }
 
 Deno.test(
-  "[system] nohup keeps deno task cluster running after its terminal",
+  "[system] deno task cluster started by nohup keeps serving after its terminal closes",
   needs(LINUX, "script"),
   async () => {
     using ports = new Ports();

@@ -103,7 +103,7 @@ async function interruptOnceHeard(program: Program, cluster: Cluster): Promise<v
 }
 
 Deno.test(
-  "[system] every line of the help does what it says when it is pasted",
+  "[system] the example commands in the CLI help exit with the expected code when run in a shell",
   needs("bash", BEFORE_RELEASE),
   async () => {
     await using cluster = await Cluster.start();
@@ -145,14 +145,18 @@ Deno.test(
   },
 );
 
-Deno.test("[system] each line that is left out here is pasted there", needs("bash"), async () => {
-  const text = await Deno.readTextFile(new URL("./help_nodes_test.ts", import.meta.url));
-  const pasted = [...text.matchAll(/paste\("([^"]+)"/g)].map(([, begins = ""]) => begins);
-  const lines = COMMANDS.flatMap(examplesOf).map(({ line }) => line);
-  // The longest matching prefix of a line applies.
-  for (const line of lines.filter((each) => OF_NODES.test(each))) {
-    const begins = pasted.filter((each) => line.startsWith(each)).toSorted().at(-1);
-    const first = lines.find((each) => begins !== undefined && each.startsWith(begins));
-    assertEquals(first, line);
-  }
-});
+Deno.test(
+  "[system] help_nodes_test.ts covers every help example that this file skips",
+  needs("bash"),
+  async () => {
+    const text = await Deno.readTextFile(new URL("./help_nodes_test.ts", import.meta.url));
+    const pasted = [...text.matchAll(/paste\("([^"]+)"/g)].map(([, begins = ""]) => begins);
+    const lines = COMMANDS.flatMap(examplesOf).map(({ line }) => line);
+    // The longest matching prefix of a line applies.
+    for (const line of lines.filter((each) => OF_NODES.test(each))) {
+      const begins = pasted.filter((each) => line.startsWith(each)).toSorted().at(-1);
+      const first = lines.find((each) => begins !== undefined && each.startsWith(begins));
+      assertEquals(first, line);
+    }
+  },
+);

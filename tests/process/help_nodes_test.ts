@@ -67,7 +67,7 @@ async function done(program: Program, prints: RegExp, notes = /^$/): Promise<voi
 }
 
 Deno.test(
-  "[system] clusters and nodes begin by the lines of the help, and a member goes on alone",
+  "[system] the help examples for raftkv cluster, serve and recover work when run in a shell",
   needs("bash", BEFORE_RELEASE),
   async () => {
     await using shell = new Shell();
@@ -109,7 +109,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] members come and go by the lines of the help",
+  "[system] the help examples for joining, adding, replacing and removing members work when run in a shell",
   needs("bash", BEFORE_RELEASE),
   async () => {
     await using cluster = await Cluster.start();
@@ -152,7 +152,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a backup is restored by the line of the help",
+  "[system] the help examples for raftkv snapshot save, inspect and restore work when run in a shell",
   needs("bash", BEFORE_RELEASE),
   async () => {
     await using cluster = await Cluster.start();

@@ -17,7 +17,7 @@ async function packages(): Promise<Map<string, string>> {
 }
 
 Deno.test(
-  "[system] what was imported comes back equal from each node",
+  "[system] raftkv export returns exactly the imported keys and values from every node",
   needs("dpkg-query"),
   async () => {
     const expected = await packages();

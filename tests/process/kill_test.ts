@@ -6,7 +6,7 @@ import { type KillReport, killRounds } from "./kill_rounds.ts";
 import { slow } from "../support/needs.ts";
 
 Deno.test(
-  "[system] acknowledged writes survive kill -9 of the leader and of all nodes while members change, each once",
+  "[system] acknowledged writes apply exactly once despite kill -9 of the leader and all nodes during membership changes",
   slow,
   async () => {
     const kills: KillReport[] = [];

@@ -33,7 +33,7 @@ const ADDRESSES = {
 
 for (const [listen, page] of Object.entries(ADDRESSES)) {
   Deno.test(
-    `[system] the page of a node that listens on ${listen} can read and write`,
+    `[system] a node with --listen ${listen} serves the dashboard and accepts a write from its origin`,
     needs(NETWORK_NAMESPACES),
     async () => {
       using directory = new TemporaryDirectory();

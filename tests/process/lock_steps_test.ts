@@ -84,22 +84,26 @@ async function assertSpared({ command, kv, step }: Run): Promise<void> {
 }
 
 const STOPS = [
-  ["at Ctrl-C", RUN_STEP, "SIGINT", -1],
-  ["in its own process group", `set -m; ${RUN_STEP}`, "SIGTERM", -1],
-  ["without the mark", `env -i ${RUN_STEP}`, "SIGTERM", 1],
-  ["if the program dies of a signal that was passed on", `env -i ${RUN_STEP}`, "SIGUSR2", 1],
+  ["on Ctrl-C", RUN_STEP, "SIGINT", -1],
+  ["that runs in its own process group", `set -m; ${RUN_STEP}`, "SIGTERM", -1],
+  ["that has cleared its environment variables", `env -i ${RUN_STEP}`, "SIGTERM", 1],
+  ["if the script dies of a forwarded signal", `env -i ${RUN_STEP}`, "SIGUSR2", 1],
 ] as const;
 
 for (const [how, script, signal, sign] of STOPS) {
-  Deno.test(`[system] a step stops ${how}`, NEEDS, () =>
-    withScript(script, async (run) => {
-      Deno.kill(sign * run.command.pid, signal);
-      await assertStops(run);
-    }));
+  Deno.test(
+    `[system] lock stops a child process of its script ${how}`,
+    NEEDS,
+    () =>
+      withScript(script, async (run) => {
+        Deno.kill(sign * run.command.pid, signal);
+        await assertStops(run);
+      }),
+  );
 }
 
 Deno.test(
-  "[system] a group's SIGTERM reaches a step once, and a long wait names it",
+  "[system] SIGTERM to lock's process group reaches the script's child once, and lock names the child it waits for",
   NEEDS,
   () =>
     withScript(RUN_STEP, async (run) => {
@@ -110,7 +114,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] after SIGINT, the program's SIGTERM does not depend on the witness",
+  "[system] lock turns SIGINT into one SIGTERM for its program even if its signal-witness helper got a SIGTERM",
   NEEDS,
   () =>
     withScript(STEP, async (run) => {
@@ -120,25 +124,33 @@ Deno.test(
     }),
 );
 
-Deno.test("[system] a suspended step stops", NEEDS, () =>
-  withScript(RUN_STEP, async (run) => {
-    Deno.kill(run.step, "SIGSTOP");
-    run.command.signal("SIGTERM");
-    await assertStops(run);
-  }));
-
-Deno.test("[system] the orphan of a nested lock stops", NEEDS, () =>
-  withScript(
-    `"$@" inner -- bash -c 'bash -c "$STEP" <&0 &'; echo left; sleep 600`,
-    async (run) => {
-      await printed(run, "left");
+Deno.test(
+  "[system] lock delivers SIGTERM to a child process that was suspended by SIGSTOP",
+  NEEDS,
+  () =>
+    withScript(RUN_STEP, async (run) => {
+      Deno.kill(run.step, "SIGSTOP");
       run.command.signal("SIGTERM");
       await assertStops(run);
-    },
-  ));
+    }),
+);
 
 Deno.test(
-  "[system] a trap's clean-up runs to its end, and what the trap leaves behind stops",
+  "[system] lock stops an orphaned process that a nested lock command left behind",
+  NEEDS,
+  () =>
+    withScript(
+      `"$@" inner -- bash -c 'bash -c "$STEP" <&0 &'; echo left; sleep 600`,
+      async (run) => {
+        await printed(run, "left");
+        run.command.signal("SIGTERM");
+        await assertStops(run);
+      },
+    ),
+);
+
+Deno.test(
+  "[system] lock lets a script's TERM trap finish its cleanup, then stops the processes that the trap left running",
   NEEDS,
   () => {
     const trap = "head -n 1; sleep 600 & exit";
@@ -154,7 +166,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a step is left to its program until the lock is lost",
+  "[system] lock does not signal the child of a script that traps SIGTERM until the lock is lost",
   NEEDS,
   () =>
     withScript(`trap : TERM; ${RUN_STEP}`, async (run) => {
@@ -169,7 +181,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a loss also reaches a step that has started during the wait",
+  "[system] losing the lock sends SIGTERM to a child process that started while lock was waiting for the script to exit",
   NEEDS,
   () =>
     withScript(`trap '${RUN_STEP}' TERM; sleep 600 & echo ready $!; wait`, async (run) => {
@@ -194,19 +206,23 @@ async function stopAndSweep(run: Run): Promise<void> {
   await printed(run, "swept");
 }
 
-Deno.test("[system] a service that the clean-up starts has time to call setsid", NEEDS, () => {
-  const service = `sh -c "read line; exec setsid echo detached" <&0 &`;
-  const script = `${REPORT_SWEEP} trap '${service}' EXIT; echo ready $$; wait`;
-  return withScript(script, async (run) => {
-    await stopAndSweep(run);
-    await run.command.input("\n");
-    await until("the end", () => run.command.hasEnded);
-    assert(run.command.stdout.includes("detached"));
-  }, ENDLESS_DELAYS);
-});
+Deno.test(
+  "[system] lock gives a service started by the script's EXIT trap time to detach with setsid",
+  NEEDS,
+  () => {
+    const service = `sh -c "read line; exec setsid echo detached" <&0 &`;
+    const script = `${REPORT_SWEEP} trap '${service}' EXIT; echo ready $$; wait`;
+    return withScript(script, async (run) => {
+      await stopAndSweep(run);
+      await run.command.input("\n");
+      await until("the end", () => run.command.hasEnded);
+      assert(run.command.stdout.includes("detached"));
+    }, ENDLESS_DELAYS);
+  },
+);
 
 Deno.test(
-  "[system] a worker that has got SIGTERM from its script finishes its shutdown under the lock",
+  "[system] a worker that already got SIGTERM from its script finishes its shutdown while the lock is still held",
   NEEDS,
   () => {
     // Like `process.once`, the worker has no handler after the first signal.
@@ -224,7 +240,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a loss ends both delays, also for an orphan that is born after it",
+  "[system] losing the lock stops all child processes without a grace period, including orphans started afterwards",
   NEEDS,
   () => {
     const worker = `trap "sleep 600 & exit" TERM; echo ready $$; while :; do read -t 0.02; done`;
@@ -240,7 +256,7 @@ Deno.test(
 
 for (const uptime of ["of a container", "unreadable"]) {
   Deno.test(
-    `[system] the step of a nested script is not taken for a clean-up (uptime ${uptime})`,
+    `[system] lock stops a nested script's child instead of treating it as a cleanup process (uptime ${uptime})`,
     NEEDS,
     () =>
       withScript(`bash -c 'trap : TERM; ${RUN_STEP}'; :`, async (run) => {
@@ -251,7 +267,7 @@ for (const uptime of ["of a container", "unreadable"]) {
 }
 
 Deno.test(
-  "[system] a group's SIGTERM reaches a step once with the uptime of a container",
+  "[system] SIGTERM to lock's process group reaches the script's child once when the system uptime is a container's",
   NEEDS,
   () =>
     withScript(RUN_STEP, async (run) => {
@@ -262,7 +278,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the guide's script cleans up without waiting for its long step",
+  "[system] the coordination guide's trap example cleans up on SIGTERM without waiting for its long-running command",
   NEEDS,
   async () => {
     const guide = await Deno.readTextFile(
@@ -279,7 +295,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a daemon is spared",
+  "[system] lock does not signal a child process that has detached with setsid",
   NEEDS,
   () =>
     withScript(`setsid ${RUN_STEP}`, async (run) => {
@@ -289,7 +305,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a process of the same group is spared without a proof",
+  "[system] lock does not signal a process in its group that it cannot identify as the script's descendant",
   NEEDS,
   () =>
     withScript(`(env -i bash -c "$STEP" <&0 &); echo left; sleep 600`, async (run) => {
@@ -300,7 +316,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the steps of a program that ends by itself are spared",
+  "[system] lock does not signal the background processes of a script that exits normally",
   NEEDS,
   () =>
     withScript(`sleep 600 & echo ready $!; read`, async (run) => {
@@ -310,7 +326,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] with few permissions, a loss stops only the program",
+  "[system] with restricted Deno permissions, losing the lock stops only the script and not its child processes",
   NEEDS,
   () =>
     withScript(RUN_STEP, async (run) => {
@@ -320,9 +336,13 @@ Deno.test(
     }, { permissions: ["-NRE", "--allow-run"] }),
 );
 
-Deno.test("[system] a reused id gets no signal", NEEDS, async () => {
-  await using other = new Program("cat", []);
-  sendIfSame({ ...processStat(other.pid)!, startTicks: 0 }, "SIGKILL");
-  await other.input("");
-  assertEquals((await other.ended).code, 0);
-});
+Deno.test(
+  "[system] sendIfSame does not signal a process that has the same PID but a different start time",
+  NEEDS,
+  async () => {
+    await using other = new Program("cat", []);
+    sendIfSame({ ...processStat(other.pid)!, startTicks: 0 }, "SIGKILL");
+    await other.input("");
+    assertEquals((await other.ended).code, 0);
+  },
+);

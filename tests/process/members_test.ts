@@ -51,7 +51,7 @@ const CURL_LINES: readonly (readonly [line: string, prints: RegExp])[] = [
 ];
 
 Deno.test(
-  "[system] the documented lines change the members and the leader",
+  "[system] the documented curl commands for membership changes and leadership transfer return the expected responses",
   needs("curl"),
   async () => {
     await using cluster = await Cluster.startSteady();
@@ -69,7 +69,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] raftkv member and move-leader do with real nodes what they say",
+  "[system] raftkv member list, member remove and move-leader work against a cluster of real processes",
   slow,
   async () => {
     // A transfer of the leadership fails after one election timeout.

@@ -64,13 +64,17 @@ async function testMinority(cluster: Cluster, survivor: ServedNode): Promise<voi
   assertEquals((await client.health()).status, "ok");
 }
 
-Deno.test("[system] a leader left alone answers 503 until another node is back", slow, async () => {
-  await using cluster = await Cluster.start();
-  await testMinority(cluster, await cluster.leader());
-});
+Deno.test(
+  "[system] a leader without a quorum responds with 503 until a second node restarts",
+  slow,
+  async () => {
+    await using cluster = await Cluster.start();
+    await testMinority(cluster, await cluster.leader());
+  },
+);
 
 Deno.test(
-  "[system] a follower left alone answers 503 until another node is back",
+  "[system] a follower without a quorum responds with 503 until a second node restarts",
   slow,
   async () => {
     await using cluster = await Cluster.start();

@@ -105,26 +105,34 @@ function* inTurn({ nodes }: Cluster, lines: Lines): Generator<[ServedNode, ...Li
   for (const [at, line] of lines.entries()) yield [nodes[at % nodes.length]!, ...line];
 }
 
-Deno.test("[system] every line for curl works, whichever node it asks", needs("curl"), async () => {
-  await using cluster = await Cluster.startSteady();
-  for (const [node, line, prints] of inTurn(cluster, CURL_LINES)) {
-    assertMatch(await curl(argsFor(node, line)), prints, `${node.id}: ${line}`);
-  }
-});
-
-Deno.test("[system] every line for curl under /v1 works", needs("curl"), async () => {
-  await using cluster = await Cluster.startSteady();
-  const [node] = cluster.nodes;
-  assert(node !== undefined);
-  const first = `curl -X PUT http://localhost:8001/kv/name -d '{"value": "RaftKV"}'`;
-  for (let revision = 2; revision <= 12; revision++) await curl(argsFor(node, first));
-  for (const [line, prints] of V1_LINES) {
-    assertMatch(await curl(argsFor(node, line)), prints, line);
-  }
-});
+Deno.test(
+  "[system] the introduction's curl examples return the expected responses when spread over all nodes",
+  needs("curl"),
+  async () => {
+    await using cluster = await Cluster.startSteady();
+    for (const [node, line, prints] of inTurn(cluster, CURL_LINES)) {
+      assertMatch(await curl(argsFor(node, line)), prints, `${node.id}: ${line}`);
+    }
+  },
+);
 
 Deno.test(
-  "every line for raftkv works, whichever node it asks, and prints what it should",
+  "[system] the introduction's curl examples for the /v1 routes return the expected responses",
+  needs("curl"),
+  async () => {
+    await using cluster = await Cluster.startSteady();
+    const [node] = cluster.nodes;
+    assert(node !== undefined);
+    const first = `curl -X PUT http://localhost:8001/kv/name -d '{"value": "RaftKV"}'`;
+    for (let revision = 2; revision <= 12; revision++) await curl(argsFor(node, first));
+    for (const [line, prints] of V1_LINES) {
+      assertMatch(await curl(argsFor(node, line)), prints, line);
+    }
+  },
+);
+
+Deno.test(
+  "the introduction's raftkv commands print the expected output when spread over all nodes",
   heavy,
   async () => {
     await using cluster = await Cluster.startSteady();

@@ -29,7 +29,7 @@ async function assertServes(port: number): Promise<void> {
 }
 
 Deno.test(
-  "[system] a node with 256 open files serves while 1,000 clients stay, and after they left",
+  "[system] a node limited to 256 file descriptors keeps serving during and after 1,000 idle connections",
   needs("bash"),
   async () => {
     using directory = new TemporaryDirectory();
@@ -45,16 +45,20 @@ Deno.test(
   },
 );
 
-Deno.test("[system] a node reports an error of accept, and goes on", needs("bash"), async () => {
-  using directory = new TemporaryDirectory();
-  // Without a directory, the node keeps no descriptors free.
-  await using node = serve(directory.path, ":memory:");
-  const port = await portOf(node);
-  {
-    using clients = new DisposableStack();
-    for (let count = 0; count < 300; count++) clients.use(await rawConnect(port));
-    const report = "cannot accept all connections: Too many open files";
-    await until("the report", () => node.stdout.includes(report));
-  }
-  await assertServes(port);
-});
+Deno.test(
+  "[system] a node logs an accept failure when it runs out of file descriptors, and serves again afterwards",
+  needs("bash"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    // Without a directory, the node keeps no descriptors free.
+    await using node = serve(directory.path, ":memory:");
+    const port = await portOf(node);
+    {
+      using clients = new DisposableStack();
+      for (let count = 0; count < 300; count++) clients.use(await rawConnect(port));
+      const report = "cannot accept all connections: Too many open files";
+      await until("the report", () => node.stdout.includes(report));
+    }
+    await assertServes(port);
+  },
+);

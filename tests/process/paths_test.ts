@@ -14,7 +14,7 @@ const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
 const TASK = new URL("../../cli/task.ts", import.meta.url).href;
 
 Deno.test(
-  "[system] the task reads files and runs programs in the user's folder",
+  "[system] deno task raftkv reads files and runs programs relative to the caller's working directory",
   needs(LINUX),
   () =>
     withNode(async ({ env, kv }) => {
@@ -60,30 +60,34 @@ Deno.test(
     }),
 );
 
-Deno.test("[system] the tasks keep sight of the data in the project's folder", slow, async () => {
-  using project = new TemporaryDirectory();
-  using ports = new Ports();
-  const root = Deno.realPathSync(project.path);
-  const folder = `${root}/docs`;
-  Deno.mkdirSync(folder);
-  const cluster = ["cluster", "--ports", `${ports.numbers[0]}`];
-  const start = (args: readonly string[], INIT_CWD: string) =>
-    new Program(Deno.execPath(), ["run", "-A", TASK, ...args], { cwd: root, env: { INIT_CWD } });
-  const runOnce = async (args: readonly string[], from: string) => {
-    await using program = start(args, from);
-    await shown(program, /Ctrl-C stops/);
-    program.signal("SIGTERM");
-    await program.ended;
-    return program.stdout;
-  };
-  assertStringIncludes(await runOnce(cluster, root), "The data is in ./data.");
-  assertStringIncludes(await runOnce(cluster, folder), `The data is in ${root}/data.`);
-  for (const args of [[...cluster, "--data", "data"], ["serve", "--listen", "127.0.0.1:0"]]) {
-    await using refused = start(args, folder);
-    assertEquals((await refused.ended).code, 2);
-    assertMatch(refused.stderr, /Only the project's folder has it; use --data /);
-  }
-  assertEquals([...Deno.readDirSync(folder)], []);
-  await runOnce([...cluster, "--data", "own"], folder);
-  assertEquals(Deno.statSync(`${folder}/own/n1`).isDirectory, true);
-});
+Deno.test(
+  "[system] a deno task run from a subdirectory uses the project's existing data directory or refuses to start",
+  slow,
+  async () => {
+    using project = new TemporaryDirectory();
+    using ports = new Ports();
+    const root = Deno.realPathSync(project.path);
+    const folder = `${root}/docs`;
+    Deno.mkdirSync(folder);
+    const cluster = ["cluster", "--ports", `${ports.numbers[0]}`];
+    const start = (args: readonly string[], INIT_CWD: string) =>
+      new Program(Deno.execPath(), ["run", "-A", TASK, ...args], { cwd: root, env: { INIT_CWD } });
+    const runOnce = async (args: readonly string[], from: string) => {
+      await using program = start(args, from);
+      await shown(program, /Ctrl-C stops/);
+      program.signal("SIGTERM");
+      await program.ended;
+      return program.stdout;
+    };
+    assertStringIncludes(await runOnce(cluster, root), "The data is in ./data.");
+    assertStringIncludes(await runOnce(cluster, folder), `The data is in ${root}/data.`);
+    for (const args of [[...cluster, "--data", "data"], ["serve", "--listen", "127.0.0.1:0"]]) {
+      await using refused = start(args, folder);
+      assertEquals((await refused.ended).code, 2);
+      assertMatch(refused.stderr, /Only the project's folder has it; use --data /);
+    }
+    assertEquals([...Deno.readDirSync(folder)], []);
+    await runOnce([...cluster, "--data", "own"], folder);
+    assertEquals(Deno.statSync(`${folder}/own/n1`).isDirectory, true);
+  },
+);

@@ -7,7 +7,7 @@ import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";
 
 Deno.test(
-  "[system] a paused leader is replaced, and answers no linearizable read from its past",
+  "[system] a paused leader is replaced and serves no stale value to linearizable reads after it resumes",
   slow,
   async () => {
     await using cluster = await Cluster.start();

@@ -39,34 +39,38 @@ async function done(program: Program): Promise<string> {
   return program.stdout;
 }
 
-Deno.test("commands and nodes reach this machine past the proxy", heavy, async () => {
-  await using proxy = new Proxy();
-  using ports = new Ports();
-  const directory = Deno.makeTempDirSync({ prefix: "raftkv_" });
-  const [first = "", second = ""] = ports.numbers.map((port) => `127.0.0.1:${port}`);
-  const run = (line: string) => task(["raftkv", ...line.split(" ")], { env: proxy.env });
-  const serve = (dataDir: string, flags: string) => {
-    const args = ["serve", "--data", dataDir, ...flags.split(" ")];
-    const node = nodeInvocation(MAIN, { dataDir, args });
-    return new Program(node.executable, node.args, { env: proxy.env });
-  };
-  {
-    await using node = serve(`${directory}/first`, `--listen ${first}`);
-    await until("the node to lead", () => node.stdout.includes("leads in term"));
-    await using put = run(`put a 1 --node ${first}`);
-    assertStringIncludes(await done(put), "stored a");
-    await using health = run(`health --node http://${first.replace("127.0.0.1", "LOCALHOST")}`);
-    assertStringIncludes(await done(health), "ok");
-    const join = `--join http://${first} --listen ${second}`;
-    await using joined = serve(`${directory}/second`, join);
-    await until("the new node to be taken in", () => joined.stdout.includes("joined cluster"));
-  }
-  await Deno.remove(directory, { recursive: true });
-  assertEquals(proxy.asked, []);
-});
+Deno.test(
+  "CLI commands and joining nodes bypass HTTP_PROXY for loopback addresses",
+  heavy,
+  async () => {
+    await using proxy = new Proxy();
+    using ports = new Ports();
+    const directory = Deno.makeTempDirSync({ prefix: "raftkv_" });
+    const [first = "", second = ""] = ports.numbers.map((port) => `127.0.0.1:${port}`);
+    const run = (line: string) => task(["raftkv", ...line.split(" ")], { env: proxy.env });
+    const serve = (dataDir: string, flags: string) => {
+      const args = ["serve", "--data", dataDir, ...flags.split(" ")];
+      const node = nodeInvocation(MAIN, { dataDir, args });
+      return new Program(node.executable, node.args, { env: proxy.env });
+    };
+    {
+      await using node = serve(`${directory}/first`, `--listen ${first}`);
+      await until("the node to lead", () => node.stdout.includes("leads in term"));
+      await using put = run(`put a 1 --node ${first}`);
+      assertStringIncludes(await done(put), "stored a");
+      await using health = run(`health --node http://${first.replace("127.0.0.1", "LOCALHOST")}`);
+      assertStringIncludes(await done(health), "ok");
+      const join = `--join http://${first} --listen ${second}`;
+      await using joined = serve(`${directory}/second`, join);
+      await until("the new node to be taken in", () => joined.stdout.includes("joined cluster"));
+    }
+    await Deno.remove(directory, { recursive: true });
+    assertEquals(proxy.asked, []);
+  },
+);
 
 Deno.test(
-  "what a proxy keeps from other machines is told with its name and the way past it",
+  "the error for a request that HTTP_PROXY blocks names the proxy and suggests NO_PROXY",
   heavy,
   async () => {
     await using proxy = new Proxy();
@@ -89,7 +93,7 @@ Deno.test(
 );
 
 Deno.test(
-  "the clients reach this machine past the proxy, even if they may not read its variable",
+  "the client libraries bypass HTTP_PROXY for loopback addresses, even without permission to read the variable",
   heavy,
   async () => {
     await using proxy = new Proxy();

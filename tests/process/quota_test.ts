@@ -10,7 +10,7 @@ import { slow } from "../support/needs.ts";
 const MIB = 2 ** 20;
 
 Deno.test(
-  "[system] the smallest member's quota holds while it is away, until it is removed",
+  "[system] the smallest member quota applies to the cluster while that member is down, until it is removed",
   slow,
   async () => {
     await using cluster = await Cluster.start();

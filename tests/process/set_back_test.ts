@@ -13,7 +13,7 @@ import { raftkv } from "../cli/fake_surroundings.ts";
 import { slow } from "../support/needs.ts";
 
 Deno.test(
-  "[system] a member that comes back with an older directory ends, and says that it must be replaced",
+  "[system] a member restarted with a rolled-back data directory exits and reports that it must be replaced",
   slow,
   async () => {
     await using cluster = await Cluster.start();
@@ -51,7 +51,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] of members that have forgotten what another remembers the majority goes on, and the other one ends",
+  "[system] if a rolled-back member forms a majority that lacks committed entries, the node that has them exits as diverged",
   slow,
   async () => {
     await using cluster = await Cluster.start();
@@ -86,7 +86,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a copy of a member that runs beside it ends, and the member stays",
+  "[system] a process started from a copy of a running member's data directory exits, and the original keeps running",
   slow,
   async () => {
     await using cluster = await Cluster.start();

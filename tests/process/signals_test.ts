@@ -52,13 +52,13 @@ function assertSameTable(
 }
 
 Deno.test(
-  "[system] a wrapped program gets each signal once",
+  "[system] a program under run, register, lock or elect receives the same signals as when it runs directly",
   needs(LINUX, "python3"),
   () => assertSameTable(RAFTKV),
 );
 
 Deno.test(
-  "[system] a program gets each signal once through deno task",
+  "[system] a program under deno task raftkv run receives each signal exactly once",
   needs(LINUX, "python3"),
   () =>
     assertSameTable([Deno.execPath(), "task", "--quiet", "raftkv"], {
@@ -68,7 +68,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a program gets each signal once through npm's launcher",
+  "[system] a program under raftkv run receives each signal exactly once through the npm launcher",
   needs(LINUX, "python3", "node"),
   async () => {
     using files = new TemporaryDirectory();
@@ -109,7 +109,7 @@ function raftkv(line: string): string[] {
 const NEEDS = needs(LINUX, "bash");
 
 Deno.test(
-  "[system] lock turns a request to stop into one SIGTERM, and holds on until its program ends",
+  "[system] lock forwards SIGHUP, SIGINT or SIGTERM as one SIGTERM and holds the lock until its program exits",
   NEEDS,
   () =>
     withNode(async ({ env, kv }) => {
@@ -127,7 +127,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a lost lock stops its program under nohup, too",
+  "[system] lock under nohup still sends SIGTERM to its program when the lock is lost",
   NEEDS,
   () =>
     withNode(async ({ env, kv }) => {
@@ -141,7 +141,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] register has deleted its key when SIGTERM or SIGQUIT reaches the program",
+  "[system] register deletes its key before it forwards SIGTERM or SIGQUIT to the program",
   NEEDS,
   () =>
     withNode(async ({ env, kv }) => {
@@ -159,7 +159,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] no signal is lost if the program leaves the group, or no shell may run",
+  "[system] run forwards SIGTERM if the program leaves the process group or Deno's permissions forbid running sh",
   NEEDS,
   () =>
     withNode(async ({ env }) => {
@@ -184,7 +184,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] without a program, SIGQUIT ends a command only after its key is gone",
+  "[system] register and lock without a program delete their key before they exit on SIGQUIT",
   NEEDS,
   () =>
     withNode(async ({ env, kv }) => {

@@ -9,7 +9,7 @@ import { slow } from "../support/needs.ts";
 const NEVER = ["--snapshot-log-bytes-min", "1000000000000"];
 
 Deno.test(
-  "[system] a follower away for more than the kept log comes back by snapshot",
+  "[system] a follower that is behind the compacted log catches up by installing a snapshot",
   slow,
   async () => {
     await using cluster = await Cluster.start(["--snapshot-log-bytes-min", "30000"]);

@@ -61,19 +61,25 @@ async function seesFreeSpace(kv: Kv): Promise<void> {
   assertExists(disk.freeBytes);
 }
 
-Deno.test("[system] a node sees its free disk space, however it is started", slow, async (t) => {
-  for (const [way, permissions] of Object.entries({ ...WAYS, "the fewest permissions": FEWEST })) {
-    await t.step(way, () => withNode((data) => serve(permissions, data), seesFreeSpace));
-  }
-  await t.step(
-    "raftkv cluster",
-    () =>
-      withNode(
-        (data) => serve(permissionsIn(nodePermissions(data).join(" ")), data),
-        seesFreeSpace,
-      ),
-  );
-});
+Deno.test(
+  "[system] a node reports its free disk space with the Deno permissions of every documented launch method",
+  slow,
+  async (t) => {
+    for (
+      const [way, permissions] of Object.entries({ ...WAYS, "the fewest permissions": FEWEST })
+    ) {
+      await t.step(way, () => withNode((data) => serve(permissions, data), seesFreeSpace));
+    }
+    await t.step(
+      "raftkv cluster",
+      () =>
+        withNode(
+          (data) => serve(permissionsIn(nodePermissions(data).join(" ")), data),
+          seesFreeSpace,
+        ),
+    );
+  },
+);
 
 const UNSHARE = ["-rm", "--propagation", "private", "sh", "-ec"];
 const COVER = "mount -t tmpfs none /sys/fs/cgroup";
@@ -97,7 +103,7 @@ async function hasQuotaOf1GiB(kv: Kv): Promise<void> {
 }
 
 Deno.test(
-  "[system] the default quota follows the cgroup's limit",
+  "[system] the default quota is derived from the cgroup memory limit",
   needs(LINUX, MOUNTS),
   async (t) => {
     for (const [way, permissions] of Object.entries(WAYS)) {
@@ -108,10 +114,10 @@ Deno.test(
       );
     }
     await t.step(
-      "the fewest permissions, without parents",
+      "with minimal permissions and the limit on the process's own cgroup",
       () => withNode((data) => [...limitedAt("own"), ...serve(FEWEST, data)], hasQuotaOf1GiB),
     );
-    await t.step("the task cluster", async () => {
+    await t.step("with the permissions of deno task cluster", async () => {
       using ports = new Ports();
       await withNode((data) => [
         ...[...limitedAt("root"), ...run(permissionsIn(project.tasks.cluster.command))],

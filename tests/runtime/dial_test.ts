@@ -32,7 +32,7 @@ Deno.test("a TLS socket whose connection is refused is never freed", async () =>
 });
 
 Deno.test(
-  "[system] the lookup of an aborted fetch goes on, and is not shared",
+  "[system] aborting a fetch leaves its DNS lookup running, and later fetches of the same host start their own",
   needs(NETWORK_NAMESPACES),
   async () => {
     using files = new TemporaryDirectory();
@@ -65,7 +65,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a TLS connection that is closed in its handshake keeps its socket",
+  "[system] closing a Deno.connectTls connection during its handshake leaks the file descriptor",
   needs(NETWORK_NAMESPACES),
   async () => {
     const kept = await resultOfScript(
@@ -86,7 +86,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the permission for a name covers only its first address",
+  "[system] --allow-net for a host name covers only the first address that the name resolves to",
   needs(NETWORK_NAMESPACES),
   async () => {
     using files = new TemporaryDirectory();

@@ -4,7 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { rawConnect } from "../support/harness/protocols/raw_http.ts";
 import { assertFault, LOOPBACK, resultOfScript } from "./fault.ts";
 
-Deno.test("setTimeout drops the fraction of a delay", async () => {
+Deno.test("setTimeout truncates a fractional delay to whole milliseconds", async () => {
   const first = Promise.withResolvers<number>();
   const timers = [1.99, 1].map((delayMs) => setTimeout(() => first.resolve(delayMs), delayMs));
   const delayMs = await first.promise;
@@ -12,7 +12,7 @@ Deno.test("setTimeout drops the fraction of a delay", async () => {
   assertFault(delayMs === 1.99, { "server/host/system_clock.ts": "Math.ceil can go" });
 });
 
-Deno.test("many turns of setImmediate pass without a poll of the sockets", async () => {
+Deno.test("the event loop runs many setImmediate callbacks in a row without polling sockets", async () => {
   using listener = Deno.listen(LOOPBACK);
   using sender = await rawConnect(listener.addr.port);
   using receiver = await listener.accept();
@@ -33,7 +33,7 @@ Deno.test("many turns of setImmediate pass without a poll of the sockets", async
   });
 });
 
-Deno.test("of many ready sockets, those after the first 128 are read in reverse order", async () => {
+Deno.test("when many sockets are readable at once, Deno reads those after the first 128 in reverse order", async () => {
   // A worker writes to all sockets in their order, while the thread that reads them is blocked.
   const order = await resultOfScript(
     `

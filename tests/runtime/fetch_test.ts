@@ -65,7 +65,7 @@ Deno.test("fetch sends a POST again when a reused connection breaks", async () =
   });
 });
 
-Deno.test("fetch keeps an HTTP/2 connection whose server has never answered", async () => {
+Deno.test("fetch reuses an HTTP/2 connection on which the server has never responded", async () => {
   const arrivals = [Promise.withResolvers<Deno.TcpConn>(), Promise.withResolvers<Deno.TcpConn>()];
   let count = 0;
   await using server = new RawServer(async (connection) => {
@@ -91,7 +91,7 @@ Deno.test("fetch keeps an HTTP/2 connection whose server has never answered", as
   });
 });
 
-Deno.test("fetch sends a request for this machine to the proxy of the environment", async () => {
+Deno.test("fetch sends loopback requests through HTTP_PROXY unless NO_PROXY lists the address", async () => {
   const options = { ...LOOPBACK, onListen() {} };
   await using proxy = Deno.serve(options, () => Response.json("proxy"));
   await using server = Deno.serve(options, () => Response.json("server"));

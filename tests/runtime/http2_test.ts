@@ -6,7 +6,7 @@ import { assert } from "@std/assert";
 import { ScriptedNode } from "../server/etcd/protocol/scripted_node.ts";
 import { assertFault } from "./fault.ts";
 
-Deno.test("a stream does not close if it is reset while a write waits for its window", async () => {
+Deno.test("a node:http2 client stream is never destroyed if it is reset while a write is blocked by flow control", async () => {
   await using node = new ScriptedNode({});
   using owned = new DisposableStack();
   const session = owned.adopt(connect(node.url), (each) => each.destroy());

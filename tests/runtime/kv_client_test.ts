@@ -27,7 +27,7 @@ function frameOf(keys: NonNullable<WatchOutput["keys"]>): Uint8Array {
   return Buffer.concat([length, message]);
 }
 
-Deno.test("a watch of Deno KV takes an unchanged key for a deleted one", async () => {
+Deno.test("Deno's KV Connect client reports a watched key as deleted when the server marks it unchanged", async () => {
   const frames = [
     frameOf([changed("a"), changed("b")]),
     frameOf([{ changed: false }, changed("b")]),

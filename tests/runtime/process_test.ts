@@ -6,14 +6,14 @@ import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import { assertFault, LOOPBACK, resultOfScript } from "./fault.ts";
 
-Deno.test("a permission cannot name a path with a comma", async () => {
+Deno.test("--allow-read cannot grant a path that contains a comma", async () => {
   const script =
     `console.log(JSON.stringify(Deno.permissions.querySync({ name: "read", path: "a,b" }).state));`;
   const state = await resultOfScript(script, { flags: ["--allow-read=a,b"] });
   assertFault(state !== "granted", { "cli/program.ts": "withoutComma can go" });
 });
 
-Deno.test("a process cannot revoke a part of a permission", async () => {
+Deno.test("Deno.permissions.revokeSync cannot revoke one kind of --allow-sys and keep the others", async () => {
   const states = await resultOfScript(
     `Deno.permissions.revokeSync({ name: "sys", kind: "hostname" });
     const stateOf = (kind) => Deno.permissions.querySync({ name: "sys", kind }).state;
@@ -26,7 +26,7 @@ Deno.test("a process cannot revoke a part of a permission", async () => {
 });
 
 Deno.test(
-  "[system] the permission to read does not open the limits of the process",
+  "[system] --allow-read is not enough to read /proc/self/limits",
   needs(LINUX),
   async () => {
     const script = `try {
@@ -43,21 +43,25 @@ Deno.test(
   },
 );
 
-Deno.test("[system] the error of a file that is too large has no code", needs(LINUX), async () => {
-  const { code, message } = await resultOfScript(
-    `await Deno.writeFile("large", new Uint8Array(2 ** 21)).catch(({ code, message }) =>
+Deno.test(
+  "[system] the 'file too large' error of Deno.writeFile lacks the code EFBIG",
+  needs(LINUX),
+  async () => {
+    const { code, message } = await resultOfScript(
+      `await Deno.writeFile("large", new Uint8Array(2 ** 21)).catch(({ code, message }) =>
       console.log(JSON.stringify({ code, message }))
     );`,
-    { flags: ["--allow-write=."], limits: "trap '' XFSZ; ulimit -f 1024" },
-  ) as { code?: string; message: string };
-  assertMatch(message, /too large/);
-  assertFault(code !== "EFBIG", {
-    "storage/vfs/deno_vfs.ts": "NO_SPACE_NUMBERS can go, if a full quota has the code EDQUOT too",
-  });
-});
+      { flags: ["--allow-write=."], limits: "trap '' XFSZ; ulimit -f 1024" },
+    ) as { code?: string; message: string };
+    assertMatch(message, /too large/);
+    assertFault(code !== "EFBIG", {
+      "storage/vfs/deno_vfs.ts": "NO_SPACE_NUMBERS can go, if a full quota has the code EDQUOT too",
+    });
+  },
+);
 
 Deno.test(
-  "[system] a listener for one signal ends the ignoring of SIGHUP",
+  "[system] adding a SIGTERM listener stops child processes from inheriting an ignored SIGHUP",
   needs(LINUX),
   async () => {
     const signal = await resultOfScript(

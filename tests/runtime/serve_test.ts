@@ -27,7 +27,7 @@ Deno.test("Deno.serve has no option for a timeout or a limit of connections", as
 });
 
 Deno.test(
-  "[system] Deno.serve ends when it has no file descriptor for a client",
+  "[system] Deno.serve stops serving when it runs out of file descriptors while accepting a connection",
   needs(LINUX),
   async () => {
     const outcome = await resultOfScript(
@@ -52,7 +52,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a server of node:http2 uses freed memory at a client's GOAWAY",
+  "[system] a node:http2 server crashes with a use-after-free when a client sends GOAWAY",
   needs(LINUX),
   async () => {
     const { code, signal, stdout, stderr } = await runScript(
@@ -79,7 +79,7 @@ Deno.test(
   },
 );
 
-Deno.test("Deno.upgradeWebSocket neither refuses nor upgrades the copy of a request", async () => {
+Deno.test("Deno.upgradeWebSocket on a copied Request neither throws nor upgrades the connection", async () => {
   let isIgnored = false;
   await using server = Deno.serve(QUIET, (request) => {
     let response = new Response(null, { status: 400 });
@@ -111,7 +111,7 @@ Deno.test("Deno.serve prints a warning if a handler reads the signal of its requ
   });
 });
 
-Deno.test("an upgraded WebSocket ignores a close before it is open", async () => {
+Deno.test("an upgraded WebSocket ignores a close() call made before its open event", async () => {
   await using server = Deno.serve(QUIET, (request) => {
     const { socket, response } = Deno.upgradeWebSocket(request);
     socket.close(4_000);
@@ -123,7 +123,7 @@ Deno.test("an upgraded WebSocket ignores a close before it is open", async () =>
   assertFault(code === 4_001, { "transport/peer_socket.ts": "#closesOnOpen can go" });
 });
 
-Deno.test("an upgraded WebSocket reports its end twice if it is closed after a reset", async () => {
+Deno.test("an upgraded WebSocket fires its close event twice if it is closed after a TCP reset", async () => {
   let ends = 0;
   const ended = Promise.withResolvers<void>();
   const server = Deno.serve(QUIET, (request) => {
@@ -146,7 +146,7 @@ Deno.test("an upgraded WebSocket reports its end twice if it is closed after a r
   assertFault(ends > 1, { "transport/peer_socket.ts": "#onClose need not drop the handlers" });
 });
 
-Deno.test("[system] the client of a WebSocket has no TCP_NODELAY", needs(LINUX), async () => {
+Deno.test("[system] Deno's WebSocket client does not set TCP_NODELAY", needs(LINUX), async () => {
   await using server = Deno.serve(QUIET, (request) => Deno.upgradeWebSocket(request).response);
   const { webSocket, both } = await resultOfScript(
     `const { getsockopt } = Deno.dlopen("libc.so.6", {
@@ -171,7 +171,7 @@ Deno.test("[system] the client of a WebSocket has no TCP_NODELAY", needs(LINUX),
   assertFault(webSocket[0] === 0, { "transport/open_mesh.ts": "one reason less to dial with ws" });
 });
 
-Deno.test("a connection throws when it is closed twice", async () => {
+Deno.test("Deno.Conn.close throws when it is called twice", async () => {
   using listener = Deno.listen(LOOPBACK);
   using client = await rawConnect(listener.addr.port);
   const accepted = await listener.accept();

@@ -94,7 +94,7 @@ async function authorizes(spec: ChainSpec): Promise<boolean> {
   return client.authorized;
 }
 
-Deno.test("Deno.listenTls has no TCP_NODELAY, and asks for no certificate of a client", async () => {
+Deno.test("Deno.listenTls supports neither TCP_NODELAY nor client certificates", async () => {
   const names: string[] = [];
   using listener = Deno.listenTls(notingNames({ ...LOOPBACK, ...SERVER }, names));
   using _client = await rawConnect(listener.addr.port);
@@ -107,7 +107,7 @@ Deno.test("Deno.listenTls has no TCP_NODELAY, and asks for no certificate of a c
   assertFault(!names.some((name) => /^ca|client|request|verify/i.test(name)), OWN_STREAM);
 });
 
-Deno.test("a paused socket of node:tls goes on reading into memory", async () => {
+Deno.test("a paused node:tls socket keeps buffering incoming data without backpressure", async () => {
   await using server = new Server();
   const { client, accepted } = await server.connect();
   accepted.pause();
@@ -117,7 +117,7 @@ Deno.test("a paused socket of node:tls goes on reading into memory", async () =>
   assertFault(isRead, OWN_STREAM);
 });
 
-Deno.test("a socket of node:tls without a server reports a damaged record only as _tlsError", async () => {
+Deno.test("a standalone TLSSocket reports a corrupt TLS record only through the _tlsError event", async () => {
   const [clientWire, serverWire] = duplexPair();
   const secureContext = createSecureContext(SERVER);
   const accepted = new TLSSocket(serverWire, { isServer: true, secureContext }).resume();
@@ -137,7 +137,7 @@ Deno.test("a socket of node:tls without a server reports a damaged record only a
   });
 });
 
-Deno.test("a hello that fails during the start of a socket of node:tls ends the process", async () => {
+Deno.test("a malformed ClientHello that arrives while a TLSSocket initializes crashes the process", async () => {
   const { stderr } = await runScript(`
     import { Duplex } from "node:stream";
     import { createSecureContext, TLSSocket } from "node:tls";
@@ -150,7 +150,7 @@ Deno.test("a hello that fails during the start of a socket of node:tls ends the 
   });
 });
 
-Deno.test("a socket of node:tls that is destroyed before its start is never freed", async () => {
+Deno.test("a TLSSocket that is destroyed right after construction is never garbage collected", async () => {
   const script = `
     import { PassThrough } from "node:stream";
     import { setImmediate } from "node:timers/promises";
@@ -168,7 +168,7 @@ Deno.test("a socket of node:tls that is destroyed before its start is never free
   });
 });
 
-Deno.test("a server of node:tls sends the CAs of its clients after its own chain", async () => {
+Deno.test("a node:tls server appends its trusted client CAs to the certificate chain that it sends", async () => {
   await using server = new Server({ ca: createAuthority().cert });
   const { client } = await server.connect({ rejectUnauthorized: false });
   assertFault(peerChainOf(client).length > 1, {
@@ -177,7 +177,7 @@ Deno.test("a server of node:tls sends the CAs of its clients after its own chain
   });
 });
 
-Deno.test("node:tls authorizes the resumed session of a client that it has not authorized", async () => {
+Deno.test("node:tls marks a client with an untrusted certificate as authorized when it resumes its session", async () => {
   const stranger = issue(createAuthority().key, { name: "stranger", hosts: [], days: 1 });
   await using server = new Server();
   const url = `https://127.0.0.1:${await server.port()}`;
@@ -199,7 +199,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] node:tls checks only the issuer's name for a server of version 1",
+  "[system] node:tls checks only the issuer name, not the signature, of an X.509 v1 server certificate",
   needs("openssl"),
   async () => {
     assert(!await authorizes({ chain: [{}, {}], isTwinTrusted: true }));
@@ -210,7 +210,7 @@ Deno.test(
   },
 );
 
-Deno.test("node:tls asks a server of version 1 for no proof of its key", async () => {
+Deno.test("node:tls authorizes a server with an X.509 v1 certificate that lacks the matching private key", async () => {
   const { key } = createAuthority();
   const authorizesWithOtherKey = async (cert: string) => {
     await using server = new Server({ cert, key });
@@ -265,7 +265,7 @@ Deno.test("getPeerCertificate throws if the peer sends a malformed extra certifi
   });
 });
 
-Deno.test("node:tls does not list the CAs of DENO_CERT", async () => {
+Deno.test("tls.getCACertificates omits the CAs from DENO_CERT", async () => {
   using files = new TemporaryDirectory();
   const listed = await resultOfScript(
     `import tls from "node:tls";
@@ -282,7 +282,7 @@ Deno.test("node:tls does not list the CAs of DENO_CERT", async () => {
   });
 });
 
-Deno.test("node:crypto reads the name in a certificate only if it is in UTF-8", () => {
+Deno.test("X509Certificate decodes a non-ASCII subject in UTF8String but not in all other ASN.1 string types", () => {
   const reads = (name: Uint8Array) => {
     const certificate = new X509Certificate(withCommonName(SERVER.cert, name, AUTHORITY));
     return !throws(() => assertEquals(certificate.subject, "CN=né"));
@@ -331,7 +331,7 @@ Deno.test("node:crypto cannot read an RSA key of more than 4,096 bits", () => {
   });
 });
 
-Deno.test("node:tls loses an end that arrives during a pause, after bytes that fill its buffer", async () => {
+Deno.test("a paused TLSSocket never emits end if EOF arrives after data that exceeds its highWaterMark", async () => {
   const settle = async () => {
     for (let round = 0; round < 100; round++) await setImmediate();
   };

@@ -14,7 +14,9 @@ const SIZES = [2_048, 4_096, 8_192, 16_384, 65_536, 131_072, 262_144].flatMap((
 for (const scheme of ["http", "https"]) {
   for (const http1 of [true, false]) {
     Deno.test(
-      `documents come back as they were put: ${scheme}, HTTP/${http1 ? 1.1 : 2}`,
+      `JSON values of sizes around each buffer boundary round-trip unchanged: ${scheme}, HTTP/${
+        http1 ? 1.1 : 2
+      }`,
       heavy,
       async () => {
         await using site = new InProcessCluster();
@@ -51,7 +53,7 @@ for (const scheme of ["http", "https"]) {
   }
 }
 
-Deno.test("a program's handler may echo a large body, keep it, and send its own bytes twice", async () => {
+Deno.test("a listenPlain handler can echo and retain a large request body, and send the same buffer twice", async () => {
   const text = "x".repeat(100_000);
   const own = new ByteSlab().copy(new TextEncoder().encode(text));
   const kept: Uint8Array[] = [];

@@ -21,7 +21,7 @@ const FILLING = Array.from({ length: 20 }, (_, txn) => ({
 }));
 
 Deno.test(
-  "a cheap write overtakes the costly ones of another socket, but not of its own",
+  "a cheap write overtakes expensive writes from another WebSocket, but not those from its own",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -50,7 +50,7 @@ Deno.test(
   },
 );
 
-Deno.test("a large request without a valid token is refused before it is validated", async () => {
+Deno.test("a large request without a valid token is rejected as unauthenticated before its body is validated", async () => {
   await using site = new InProcessCluster();
   const { node: { url }, token } = await site.withTenant();
   const body = "x".repeat(SMALL_REQUEST_BYTES + 1);
@@ -71,7 +71,7 @@ Deno.test("a large request without a valid token is refused before it is validat
   for (const _ of [1, 2]) resultOf(await client.next());
 });
 
-Deno.test("large reads beyond the budget wait for a time, and small requests pass", async () => {
+Deno.test("large reads above the memory budget wait or time out as overloaded, while small reads still succeed", async () => {
   const { service, put, request } = appUnderTest();
   const clock = new ManualClock();
   await put("/v1/kv/a", JSON.stringify({ value: "v".repeat(600_000) }));
@@ -95,7 +95,7 @@ Deno.test("large reads beyond the budget wait for a time, and small requests pas
   assert(budget.maybeTake(1_100_000));
 });
 
-Deno.test("a long string is written in slices while the budget holds it, and else at once", async () => {
+Deno.test("a large string response is encoded in scheduler slices if the memory budget allows, otherwise in one go", async () => {
   const { service, put, request } = appUnderTest();
   const value = "v".repeat(600_000);
   await put("/v1/kv/a", JSON.stringify({ value }));
@@ -108,14 +108,14 @@ Deno.test("a long string is written in slices while the budget holds it, and els
   }
 });
 
-Deno.test("thousands of nested operations are refused before any is validated", async () => {
+Deno.test("a transaction with thousands of nested operations gets too_many_operations before any is validated", async () => {
   const success = Array(128).fill({ txn: { success: Array(28).fill({}) } });
   const body = JSON.stringify({ success });
   const response = await appUnderTest().request("/v1/txn", { method: "POST", body });
   assertEquals((await response.json()).error.code, "too_many_operations");
 });
 
-Deno.test("a list as lines passes thousands of keys that its revision did not have", async () => {
+Deno.test("an NDJSON list at an old revision skips thousands of keys that were created later", async () => {
   const { put, request } = appUnderTest();
   await put("/v1/kv/z", '{"value":1}');
   for (const txn of FILLING) {
@@ -125,7 +125,7 @@ Deno.test("a list as lines passes thousands of keys that its revision did not ha
   assertEquals(JSON.parse(lines[1]!), { count: 1, more: false, revision: 2 });
 });
 
-Deno.test("a list as lines and a backup break off when their caller loses the permission", async () => {
+Deno.test("a streaming NDJSON list or backup is aborted when the caller loses permission", async () => {
   for (const path of ["/v1/kv", "/v1/snapshot"]) {
     const { service, put, request } = appUnderTest();
     await put("/v1/kv/a", '{"value":1}');

@@ -35,23 +35,23 @@ function traceOf(slices: string, eachMs: number, extraMsOf: Record<string, numbe
   return trace;
 }
 
-Deno.test("all slices share one budget between two polls", () => {
+Deno.test("deferred tasks share one time budget between two I/O polls", () => {
   assertEquals(traceOf("abcde", BUDGET_MS / 2), "ab|cd|e");
 });
 
-Deno.test("a slice that overdraws the budget is followed by a rest", () => {
+Deno.test("a task that exceeds the time budget is followed by a pause as long as the excess", () => {
   assertEquals(traceOf("ab", BUDGET_MS + 2), "a|..b|..");
 });
 
-Deno.test("an extended slice is followed by a poll, and by a rest for what it took beyond that", () => {
+Deno.test("a task with an extended budget is followed by an I/O poll, and pauses only for time beyond the extension", () => {
   assertEquals(traceOf("abc", BUDGET_MS + 2, { a: 5, b: 1 }), "a|b|.c|..");
 });
 
-Deno.test("the lanes take turns", () => {
+Deno.test("the prompt and bulk queues alternate", () => {
   assertEquals(traceOf("abcXY", BUDGET_MS), "X|a|Y|b|c|");
 });
 
-Deno.test("a socket is read after a few slices, however many tasks run", async () => {
+Deno.test("a socket read completes within a few time slices while 32 CPU-bound tasks run", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   using client = await Deno.connect({ hostname: "127.0.0.1", port: listener.addr.port });
   using server = await listener.accept();
@@ -67,7 +67,7 @@ Deno.test("a socket is read after a few slices, however many tasks run", async (
   assert(slices < 30, `${slices} slices`);
 });
 
-Deno.test("steps run at once until they take long, and keep the order of their client", async () => {
+Deno.test("Pacer runs callbacks immediately until they exceed the budget, then defers them in order per client", async () => {
   let nowMs = 0;
   const pacer = new Pacer(hostWithClock({ nowMs: () => nowMs }));
   const [busy, ran] = [{}, [] as string[]];

@@ -18,7 +18,7 @@ function traced(works: readonly number[]) {
   return { trace, scheduler, steps: run() };
 }
 
-Deno.test("short work runs at once, and does not ask for the signal of its call", async () => {
+Deno.test("runSteps runs short work without pausing or accessing the call's abort signal", async () => {
   const { trace, scheduler, steps } = traced([1, STEP_WORK - 2]);
   const call = {
     get signal(): AbortSignal {
@@ -29,19 +29,19 @@ Deno.test("short work runs at once, and does not ask for the signal of its call"
   assertEquals(trace, ["step", "step"]);
 });
 
-Deno.test("long work pauses after each step's work, and tells its owner first", async () => {
+Deno.test("runSteps calls onPause and then pauses once the accumulated work reaches STEP_WORK", async () => {
   const { trace, scheduler, steps } = traced([STEP_WORK - 1, 1, 1]);
   await runSteps(steps, { scheduler, onPause: () => trace.push("view") });
   assertEquals(trace, ["step", "step", "view", "pause", "step"]);
 });
 
-Deno.test("work that has begun pauses before its next step", async () => {
+Deno.test("runSteps with hasBegun pauses before its first step", async () => {
   const { trace, scheduler, steps } = traced([1]);
   await runSteps(steps, { scheduler, hasBegun: true });
   assertEquals(trace, ["pause", "step"]);
 });
 
-Deno.test("a large read holds one place until it ends, also if its call ends first", async () => {
+Deno.test("runSteps acquires one large-read slot for large work and releases it when the call is aborted", async () => {
   const { trace, scheduler, steps } = traced([LARGE_WORK - STEP_WORK, STEP_WORK, LARGE_WORK, 1]);
   const call = new AbortController();
   const largeReads = {

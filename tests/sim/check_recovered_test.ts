@@ -12,7 +12,7 @@ function withoutState(ledger: SimulatedDisk): DurableState {
   return { hardState: ledger.hardState, snapshot: null, base: position([36, 15]), entries: [] };
 }
 
-Deno.test("a snapshot may be installed, and rot, before anyone was told that it is", () => {
+Deno.test("checkRecovered accepts a snapshot that was installed and then corrupted before the install was confirmed", () => {
   const ledger = new SimulatedDisk();
   const installing = snapshot([36, 15]);
   const underWay = { writing: null, installing, isDamaged: true };
@@ -20,7 +20,7 @@ Deno.test("a snapshot may be installed, and rot, before anyone was told that it 
   assertEquals(Number(ledger.lastIndex), 36);
 });
 
-Deno.test("without damage, no log replaces another before the snapshot that it begins with", () => {
+Deno.test("checkRecovered rejects a log that starts after a missing snapshot, unless a damaged install explains it", () => {
   const installing = snapshot([36, 15]);
   for (
     const underWay of [

@@ -53,13 +53,13 @@ function clusterOf(logs: readonly (readonly number[])[], terms: readonly number[
 }
 
 // [E-10]
-Deno.test("a leader is there within two election timeouts", () => {
+Deno.test("a leader is elected within two election timeouts", () => {
   for (let seed = 1; seed <= 20; seed++) cluster({ seed, size: 5 }).runUntilLed(4_000);
 });
 
 // [E-11]
 Deno.test(
-  "a killed leader is replaced within half a heartbeat, however many are left",
+  "a killed leader is replaced within half a heartbeat in clusters of 3, 5 and 7 nodes",
   heavy,
   () => {
     for (const size of [3, 5, 7]) {
@@ -75,7 +75,7 @@ Deno.test(
 );
 
 // [E-12]
-Deno.test("a leader that is cut off silently is replaced, and stops believing in itself", () => {
+Deno.test("a silently partitioned leader is replaced and steps down", () => {
   const subject = cluster({ size: 5 });
   const leader = subject.runUntilLed();
   subject.isolate(leader);
@@ -85,7 +85,7 @@ Deno.test("a leader that is cut off silently is replaced, and stops believing in
 });
 
 // [Q-1]
-Deno.test("a read at a leader that was cut off never ends with what is stale (L1)", () => {
+Deno.test("a partitioned leader never serves a linearizable read (L1)", () => {
   const subject = cluster();
   const leader = subject.runUntilLed();
   write(subject, leader);
@@ -115,7 +115,7 @@ Deno.test("a node that was cut off does not depose the leader when it returns (E
 });
 
 // [E-11]
-Deno.test("links that flap do not cost the leader its place (I40)", () => {
+Deno.test("a flapping link to a follower does not depose the leader (I40)", () => {
   const subject = cluster();
   const leader = subject.runUntilLed();
   const [follower] = othersThan(subject, leader);
@@ -142,7 +142,7 @@ Deno.test("a slow follower far behind does not start elections while it catches 
 
 // [E-6]
 Deno.test(
-  "a majority that can talk elects a leader, whatever else is cut (E16, E22)",
+  "a connected majority elects a leader under partial and one-way partitions and crashes (E16, E22)",
   heavy,
   () => {
     const topologies: Record<string, (subject: Cluster<number>, leader: NodeId) => void> = {
@@ -196,7 +196,7 @@ Deno.test("any two of three nodes elect a leader, whatever their terms and logs 
 });
 
 // [R-5]
-Deno.test("a log that diverges for a thousand entries is mended by one refusal a term (R4)", () => {
+Deno.test("a log that diverges over hundreds of entries is repaired with about one rejected append per term (R4)", () => {
   const many = (term: number) => Array.from({ length: 200 }, () => term);
   const logs = [
     [...many(1), ...many(6)],
@@ -215,7 +215,7 @@ Deno.test("a log that diverges for a thousand entries is mended by one refusal a
   assert(refusals() - before <= 5, `${refusals() - before} refusals`);
 });
 
-Deno.test("a follower away for longer than the kept log comes back by snapshot, chunk by chunk (R15)", () => {
+Deno.test("a follower that is behind the compacted log catches up by a chunked snapshot (R15)", () => {
   const subject = cluster({ snapshotLogBytesMin: 600, snapshotChunkBytes: 64 });
   const leader = subject.runUntilLed();
   const [away] = othersThan(subject, leader);
@@ -228,7 +228,7 @@ Deno.test("a follower away for longer than the kept log comes back by snapshot, 
 });
 
 // [S-3]
-Deno.test("a follower for which a snapshot takes longer than until the next is due still gets one", () => {
+Deno.test("a slow follower installs a snapshot even if the leader takes newer ones during the transfer", () => {
   const subject = cluster({ snapshotLogBytesMin: 600, snapshotChunkBytes: 64 });
   const leader = subject.runUntilLed();
   const [away] = othersThan(subject, leader);
@@ -245,7 +245,7 @@ Deno.test("a follower for which a snapshot takes longer than until the next is d
 });
 
 // [S-2]
-Deno.test("a snapshot gets through a network that loses, repeats and reorders", () => {
+Deno.test("a snapshot transfer completes over a network that drops, duplicates and reorders messages", () => {
   for (let seed = 1; seed <= 5; seed++) {
     const subject = cluster({ seed, snapshotLogBytesMin: 600, snapshotChunkBytes: 200 });
     const leader = subject.runUntilLed();
@@ -264,7 +264,7 @@ Deno.test("a snapshot gets through a network that loses, repeats and reorders", 
 });
 
 // [E-13]
-Deno.test("a leader whose disk hangs loses its place within three election timeouts (E19, I41)", () => {
+Deno.test("a leader whose disk hangs is replaced within three election timeouts (E19, I41)", () => {
   const subject = cluster();
   const leader = subject.runUntilLed();
   subject.node(leader).storage.hang();
@@ -279,7 +279,7 @@ Deno.test("a leader whose disk hangs loses its place within three election timeo
   assert(["applied", "lost", "unknown", "timeout"].includes(end(subject, lost) ?? ""));
 });
 
-Deno.test("a follower whose disk hangs costs nothing, and catches up when it is mended", () => {
+Deno.test("a follower whose disk hangs blocks no writes and catches up when the disk recovers", () => {
   const subject = cluster();
   const leader = subject.runUntilLed();
   const [slow] = othersThan(subject, leader);
@@ -294,7 +294,7 @@ Deno.test("a follower whose disk hangs costs nothing, and catches up when it is 
 });
 
 // [Q-6]
-Deno.test("a leader that slept through its own replacement serves no stale read (L3)", () => {
+Deno.test("a leader that was paused while it was replaced serves no stale read (L3)", () => {
   for (let seed = 1; seed <= 10; seed++) {
     const subject = cluster({ seed });
     const leader = subject.runUntilLed();
@@ -315,7 +315,7 @@ Deno.test("a leader that slept through its own replacement serves no stale read 
 });
 
 // [T-1]
-Deno.test("a hand-over loses no write and refuses none", () => {
+Deno.test("a leadership transfer loses no write and rejects none", () => {
   const subject = cluster();
   const leader = subject.runUntilLed();
   const writes: RequestId[] = [];
@@ -330,7 +330,7 @@ Deno.test("a hand-over loses no write and refuses none", () => {
 });
 
 // [T-2]
-Deno.test("a hand-over to a node that is not there gives writes back in an election timeout", () => {
+Deno.test("a leadership transfer to an unreachable node is abandoned, and writes resume after an election timeout", () => {
   const subject = cluster();
   const leader = subject.runUntilLed();
   const [target] = othersThan(subject, leader);
@@ -362,7 +362,7 @@ Deno.test("a whole cluster that loses power keeps every acknowledged write", () 
 });
 
 // [P-5]
-Deno.test("with one node of three no write is accepted, and every request ends by its deadline", () => {
+Deno.test("with one of three nodes up, writes and reads fail with no_leader by their deadline", () => {
   const subject = cluster();
   const leader = subject.runUntilLed();
   for (const id of othersThan(subject, leader)) subject.crash(id);
@@ -378,7 +378,7 @@ Deno.test("with one node of three no write is accepted, and every request ends b
 });
 
 // [P-3]
-Deno.test("a duplicated network applies every write once", () => {
+Deno.test("every write is applied once on a network that duplicates every message", () => {
   const subject = cluster();
   subject.network.options = { ...subject.network.options, delayMsMax: 40, duplicateRate: 1 };
   const leader = subject.runUntilLed();

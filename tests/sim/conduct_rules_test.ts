@@ -28,7 +28,7 @@ function following(): Scene {
   return scene;
 }
 
-Deno.test("the observer refuses a pre-vote by one that hears a leader", () =>
+Deno.test("the invariant checker rejects a pre-vote granted by a follower that recently heard from its leader", () =>
   assertViolates("I40 no leader is deposed", () => {
     const scene = following();
     scene.n1.clock.monotonicMs = electionTimeoutMsMin - 1;
@@ -39,7 +39,7 @@ Deno.test("the observer refuses a pre-vote by one that hears a leader", () =>
     );
   }));
 
-Deno.test("the observer refuses a pre-vote after a refused append, which is a leader's, too", () =>
+Deno.test("the invariant checker rejects a pre-vote granted right after a leader's append, even one that did not match the log", () =>
   assertViolates("I40 no leader", () => {
     const scene = following();
     scene.n1.clock.monotonicMs = electionTimeoutMsMin;
@@ -52,27 +52,27 @@ Deno.test("the observer refuses a pre-vote after a refused append, which is a le
     );
   }));
 
-Deno.test("the observer refuses a vote in a later term by one that hears a leader", () =>
+Deno.test("the invariant checker rejects a vote granted in a later term by a follower that recently heard from its leader", () =>
   assertViolates("I40 no leader is deposed", () => {
     const scene = following();
     const { n1, n3 } = scene;
     scene.receive(n1, n3, voteRequest(4, [9, 3])).keep(n1, 4, n3.id).send(vote(4, true), n1, "n3");
   }));
 
-Deno.test("the observer refuses a term that rises by a vote request against a leader", () =>
+Deno.test("the invariant checker rejects a follower with a live leader that raises its term for a vote request", () =>
   assertViolates("I40 no leader is deposed", () => {
     const scene = following();
     const { n1, n3 } = scene;
     scene.receive(n1, n3, voteRequest(4, [9, 3])).keep(n1, 4).step(n1);
   }));
 
-Deno.test("the observer refuses a campaign without the pre-votes of a quorum", () =>
+Deno.test("the invariant checker rejects a campaign without the pre-votes of a quorum", () =>
   assertViolates("I40 no leader is deposed", (scene) => {
     const { n1, n2 } = scene;
     scene.start(n1).receive(n1, n2, preVote(5, true)).keep(n1, 4, n1.id).step(n1);
   }));
 
-Deno.test("the observer refuses a leader that gives way though it is answered", () =>
+Deno.test("the invariant checker rejects a leader that steps down although a quorum responds to it", () =>
   assertViolates("I40 no leader is deposed", (scene) => {
     const { n1, n2 } = scene;
     scene.lead(n1).receive(n1, n2, heartbeatAnswer(3));
@@ -81,7 +81,7 @@ Deno.test("the observer refuses a leader that gives way though it is answered", 
     scene.step(n1);
   }));
 
-Deno.test("a leader may be replaced that was not heard, whose link broke, or that asked for it", () => {
+Deno.test("the invariant checker allows votes against a leader after a timeout, a broken link or a leadership transfer", () => {
   const silent = following();
   silent.n1.clock.monotonicMs = electionTimeoutMsMin;
   silent.receive(silent.n1, silent.n3, preVoteRequest(4, [9, 3]));
@@ -103,14 +103,14 @@ Deno.test("a leader may be replaced that was not heard, whose link broke, or tha
   asked.start(n2).receive(n2, n1, timeoutNow(3)).keep(n2, 4, n2.id).step(n2);
 });
 
-Deno.test("a node campaigns with a quorum's pre-votes, and follows whatever term it hears", () => {
+Deno.test("the invariant checker allows a campaign after a quorum of pre-votes, and adopting a later term", () => {
   const scene = new Scene();
   const { n1, n2 } = scene;
   scene.start(n1).receive(n1, n2, preVote(4, true)).keep(n1, 4, n1.id).step(n1);
   scene.receive(n1, n2, rejected(9, { index: 0, hint: [0, 0] })).keep(n1, 9).step(n1);
 });
 
-Deno.test("a leader gives way that is not answered, whose disk hangs, or that votes no more", () => {
+Deno.test("the invariant checker lets a leader step down on lost quorum, a hung disk or removal from the voters", () => {
   const deposed = (before: (scene: Scene) => void) => {
     const scene = new Scene();
     scene.lead(scene.n1).receive(scene.n1, scene.n2, heartbeatAnswer(3));
@@ -126,21 +126,21 @@ Deno.test("a leader gives way that is not answered, whose disk hangs, or that vo
   });
 });
 
-Deno.test("the observer refuses a node that comes back with another directory", () =>
+Deno.test("the invariant checker rejects a node that restarts with a different data directory", () =>
   assertViolates("I36 identities: a node", (scene) => {
     scene.start(scene.n1);
     scene.n1.incarnation = "another";
     scene.start(scene.n1);
   }));
 
-Deno.test("the observer refuses a directory that comes back under another name", () =>
+Deno.test("the invariant checker rejects a data directory that is reused under a different node id", () =>
   assertViolates("I36 identities: a node", (scene) => {
     scene.start(scene.n1);
     scene.n2.incarnation = scene.n1.incarnation;
     scene.start(scene.n2);
   }));
 
-Deno.test("the observer refuses a link to one with another directory", () =>
+Deno.test("the invariant checker rejects a link to a peer whose data directory id has changed", () =>
   assertViolates("I36 identities: whoever links up", (scene) => {
     const { n1, n2 } = scene.start(scene.n1).start(scene.n2);
     scene.tell(n1, { kind: "peer_up", peer: n2.id, incarnation: n2.incarnation });
@@ -154,7 +154,7 @@ function acquainted(scene: Scene, others: readonly Member[] = members(3).members
   return { ...members(3), members: all, voters: all.map((member) => member.id) };
 }
 
-Deno.test("the observer refuses a configuration that names a wrong directory", () =>
+Deno.test("the invariant checker rejects a configuration that records the wrong data directory id for a member", () =>
   assertViolates("I36 identities: a conf", (scene) => {
     const { n1 } = scene;
     scene.start(n1).writeEntries(n1, [configurationEntry([1, 3], acquainted(scene))]);
@@ -162,14 +162,14 @@ Deno.test("the observer refuses a configuration that names a wrong directory", (
     scene.writeEntries(n1, [configurationEntry([1, 3], acquainted(scene, [wrong]))]);
   }));
 
-Deno.test("the observer refuses a new voter of whose directory nothing is known", () =>
+Deno.test("the invariant checker rejects a new voter without a recorded data directory id", () =>
   assertViolates("I36 identities: nobody", (scene) => {
     const newcomer = { id: "n4" as NodeId, url: "sim://n4" };
     const log = [configurationEntry([1, 3], acquainted(scene, [newcomer]))];
     scene.start(scene.n1).writeEntries(scene.n1, log);
   }));
 
-Deno.test("the observer refuses a message in the name of another", () =>
+Deno.test("the invariant checker rejects a message delivered with a forged sender", () =>
   assertViolates("I44 no stranger is heard", (scene) => {
     const { n1, n2, n3 } = scene;
     scene.carry(heartbeat(3), { from: n2, to: n1 }).carry(heartbeat(3), {
@@ -179,12 +179,12 @@ Deno.test("the observer refuses a message in the name of another", () =>
     });
   }));
 
-Deno.test("the observer refuses a message that nobody sent", () =>
+Deno.test("the invariant checker rejects a message that nobody sent", () =>
   assertViolates("I44 no stranger is heard", ({ n1, n2, observer }) => {
     observer.onDelivered(n1, n2.id, new Uint8Array(9));
   }));
 
-Deno.test("the observer refuses a message that was sent to another", () =>
+Deno.test("the invariant checker rejects a message delivered to the wrong node", () =>
   assertViolates("I44 no stranger is heard", (scene) => {
     const { n1, n2, observer } = scene;
     const bytes = new Uint8Array(9);
@@ -200,7 +200,7 @@ function sendAppends(scene: Scene, from: number, count: number): void {
   }
 }
 
-Deno.test("the observer refuses more appends on their way than the window takes", () =>
+Deno.test("the invariant checker rejects more in-flight appends than the flow-control window allows", () =>
   assertViolates("I37 windows are bounded", (scene) => {
     const { inFlightMessagesMax } = DEFAULT_FLOW_CONTROL;
     sendAppends(scene, 0, inFlightMessagesMax);
@@ -208,7 +208,7 @@ Deno.test("the observer refuses more appends on their way than the window takes"
     sendAppends(scene, inFlightMessagesMax, 10);
   }));
 
-Deno.test("a window that is acknowledged, or taken for lost, may be filled again", () => {
+Deno.test("the invariant checker allows more appends once those in flight are acknowledged or presumed lost", () => {
   const scene = new Scene();
   const { n1, n2 } = scene.lead(scene.n1);
   const { inFlightMessagesMax } = DEFAULT_FLOW_CONTROL;
@@ -229,7 +229,7 @@ function large(index: number, bytes: number) {
   return { ...entries(index - 1, [3])[0]!, payload: new Uint8Array(bytes) };
 }
 
-Deno.test("the observer refuses more bytes on their way than the window takes", () =>
+Deno.test("the invariant checker rejects more in-flight bytes than the flow-control window allows", () =>
   assertViolates("I37 windows are bounded", (scene) => {
     const { inFlightBytesMax } = DEFAULT_FLOW_CONTROL;
     for (const index of [1, 2]) {
@@ -238,13 +238,13 @@ Deno.test("the observer refuses more bytes on their way than the window takes", 
     }
   }));
 
-Deno.test("the observer refuses an append that is too large", () =>
+Deno.test("the invariant checker rejects an append larger than appendBytesMax", () =>
   assertViolates("I37 windows are bounded: an append", (scene) => {
     const sizes = [large(1, DEFAULT_FLOW_CONTROL.appendBytesMax), large(2, 1)];
     scene.send({ ...append(3, { previous: [0, 0] }), entries: sizes });
   }));
 
-Deno.test("the observer refuses a command taken beyond the bound", () =>
+Deno.test("the invariant checker rejects a leader that accepts a command beyond uncommittedBytesMax", () =>
   assertViolates("I37 uncommitted tails", (scene) => {
     const { n1, observer } = scene.lead(scene.n1);
     const batch = { ticket: 7 as BatchId, hardState: null, repairs: [] };
@@ -255,7 +255,7 @@ Deno.test("the observer refuses a command taken beyond the bound", () =>
     observer.onWriting(n1, { ...batch, entries: [large(2, 1)] });
   }));
 
-Deno.test("the observer refuses answers that pile up while a disk hangs", () =>
+Deno.test("the invariant checker rejects duplicate heartbeat responses queued behind a disk write", () =>
   assertViolates("I37 answers that wait", ({ n1, observer }) => {
     const answer = (to: string): Envelope => ({ to: to as NodeId, message: heartbeatAnswer(3) });
     observer.onReleased(n1, [answer("n2"), answer("n3")]);
@@ -263,7 +263,7 @@ Deno.test("the observer refuses answers that pile up while a disk hangs", () =>
   }));
 
 Deno.test(
-  "the observer refuses a leader that counts what an earlier term acknowledged",
+  "the invariant checker rejects a leader that counts an acknowledgement from an earlier term toward a match index",
   () =>
     assertViolates("I15 match index: a lead", (scene) => {
       const { n1, n2 } = scene.lead(scene.n1);
@@ -272,7 +272,7 @@ Deno.test(
     }),
 );
 
-Deno.test("the observer refuses an acknowledgement of what was replaced", () =>
+Deno.test("the invariant checker rejects an acknowledgement of an entry that was since overwritten", () =>
   assertViolates("I15 match index: what is acknow", (scene) => {
     scene.write(scene.n1, [3]).send(accepted(3, 1)).send(accepted(2, 1));
   }));

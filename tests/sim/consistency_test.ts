@@ -46,7 +46,7 @@ class Stage {
 }
 
 // [Q-7]
-Deno.test("a leader that holds a lease serves what asks for one by it, and nothing else", () => {
+Deno.test("a leader with a lease uses it only for reads that request lease consistency", () => {
   const stage = new Stage({ leaseDriftMs: 100 });
   assertEquals(stage.served(stage.leader, "lease", "linearizable", "stale"), [
     "lease",
@@ -56,14 +56,14 @@ Deno.test("a leader that holds a lease serves what asks for one by it, and nothi
 });
 
 // [Q-11]
-Deno.test("with lease reads off, a read that requests one is linearizable, and says so", () => {
+Deno.test("with lease reads off, a lease read is served and reported as linearizable", () => {
   const stage = new Stage({});
   assertEquals(stage.served(stage.leader, "lease"), ["linearizable"]);
   assertEquals(stage.served(stage.follower, "lease"), ["linearizable"]);
 });
 
 // [Q-11]
-Deno.test("a leader that holds no lease asks the quorum, and the answer says so", () => {
+Deno.test("a leader without a valid lease confirms a lease read with a quorum and reports linearizable", () => {
   const stage = new Stage({ leaseDriftMs: 100 });
   const { cluster, leader } = stage;
   // Promises come when they are over: the quorum is there, and no lease.
@@ -76,7 +76,7 @@ Deno.test("a leader that holds no lease asks the quorum, and the answer says so"
 });
 
 // [Q-7] [Q-11]
-Deno.test("a follower tells what the leader's word rests on: its lease, or the quorum", () => {
+Deno.test("a follower's read reports whether the leader confirmed it by lease or by quorum", () => {
   const stage = new Stage({ leaseDriftMs: 100 });
   assertEquals(stage.served(stage.follower, "lease"), ["lease"]);
   assertEquals(stage.served(stage.follower, "linearizable"), ["linearizable"]);

@@ -27,7 +27,7 @@ function led(subject: Cluster<number>): readonly [NodeId, NodeId, NodeId] {
 }
 
 Deno.test(
-  "[system] a member whose disk was set back ends, and the others keep all that was acknowledged",
+  "[system] a member whose disk was rolled back halts with LogSetBackError, and the others keep all writes",
   slow,
   () => {
     const subject = cluster();
@@ -51,7 +51,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the checker finds the write that a majority has lost with a disk that was set back",
+  "[system] the invariant checker detects an acknowledged write lost through a rolled-back disk",
   slow,
   () => {
     const subject = cluster();
@@ -86,7 +86,7 @@ async function marksOf(name: string): Promise<ReadonlySet<string>> {
 }
 
 Deno.test(
-  "[system] members that are set back again and again end, are replaced, and nothing is lost",
+  "[system] under repeated disk rollbacks, affected members halt and are replaced with no invariant violated",
   slow,
   async () => {
     const marks = await marksOf("set_back");
@@ -95,6 +95,10 @@ Deno.test(
   },
 );
 
-Deno.test("[system] of a member and its copy that runs beside it the copy ends", slow, async () => {
-  assert((await marksOf("run_twice")).has("the copy of a member that ran beside it ended"));
-});
+Deno.test(
+  "[system] when a copy of a member runs alongside the original, the copy halts",
+  slow,
+  async () => {
+    assert((await marksOf("run_twice")).has("the copy of a member that ran beside it ended"));
+  },
+);

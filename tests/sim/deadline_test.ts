@@ -17,13 +17,13 @@ function turns(
 
 const at = (nowMs: number, stoodMs = 0) => ({ nowMs, runningMs: nowMs - stoodMs });
 
-Deno.test("a node that goes on and on after a deadline is found out (I39)", () => {
+Deno.test("the simulator flags a request still pending after its node ran over a second past the deadline (I39)", () => {
   // It looks at its clock now and then, and may have to wait for its processor.
   turns(at(4_900), at(5_100), at(6_000));
   assertThrows(() => turns(at(5_100), at(6_101)), Error, "I39 every request ends by its deadline");
 });
 
-Deno.test("a node may stand still over a deadline, and after it", () => {
+Deno.test("time that a node spends paused does not count as overrunning a request's deadline", () => {
   turns(at(4_900), at(60_000, 55_000), at(60_500, 55_000));
   turns(at(5_100), at(60_000, 54_500));
 });

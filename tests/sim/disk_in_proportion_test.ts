@@ -69,7 +69,7 @@ async function alone({ capacityBytes = Infinity, seed = 1 } = {}) {
 }
 
 Deno.test(
-  "a directory takes no more than five times the state and some log, and little once all is deleted",
+  "disk usage stays below five times the state size plus some log, and shrinks after all keys are deleted",
   heavy,
   async () => {
     const { commit, most, vfs, wait } = await alone();
@@ -87,7 +87,7 @@ Deno.test(
 );
 
 Deno.test(
-  "on a disk with room for the state, its keys once more and some log, writes go on within seconds, without an operator",
+  "on a disk too small for all snapshots, every overwrite still completes within ten seconds",
   heavy,
   async () => {
     const overwrite = async (options: { capacityBytes?: number; seed: number }) => {
@@ -106,7 +106,7 @@ Deno.test(
   },
 );
 
-Deno.test("a disk that is full of what is stored takes deletes, and writes within seconds of them", async () => {
+Deno.test("a disk filled with live data accepts deletes, and then new writes within seconds", async () => {
   const { commit, maybeCommit, most } = await alone({ capacityBytes: 100_000 });
   let count = 0;
   while (await maybeCommit([put(`k${count}`, VALUE)], 20_000)) count++;

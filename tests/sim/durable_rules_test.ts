@@ -4,26 +4,26 @@ import type { LogIndex } from "@raftkv/core/raft";
 import { assertViolates } from "../support/sim/impostors.ts";
 import { accepted, chunkAnswer, voteRequest } from "../support/harness/raft_messages.ts";
 
-Deno.test("the observer refuses an acknowledgement of what is not durable", () =>
+Deno.test("the invariant checker rejects an acknowledgement of entries that are not yet durable", () =>
   assertViolates("I19 durable before promised", (scene) => {
     scene.write(scene.n1, [3]).send(accepted(3, 2));
   }));
 
 Deno.test(
-  "the observer refuses a candidate that boasts of what is not durable",
+  "the invariant checker rejects a vote request that claims log entries that are not durable",
   () =>
     assertViolates("I19 durable before promised", (scene) => {
       scene.keep(scene.n1, 3, scene.n1.id).send(voteRequest(3, [1, 2]));
     }),
 );
 
-Deno.test("the observer refuses an installed snapshot that is not durable", () =>
+Deno.test("the invariant checker rejects a snapshot reported as installed before it is durable", () =>
   assertViolates("I19 durable before promised", (scene) => {
     scene.send(chunkAnswer(3, { index: 5, next: 0, installed: true }));
   }));
 
 Deno.test(
-  "the observer refuses an acknowledgement of what is lost",
+  "the invariant checker rejects an acknowledgement of entries lost to disk corruption",
   () =>
     assertViolates("I19 durable before promised: nothing lost", (scene) => {
       const { n1, n2 } = scene;
@@ -33,7 +33,7 @@ Deno.test(
     }),
 );
 
-Deno.test("the observer refuses a candidate that lost entries", () =>
+Deno.test("the invariant checker rejects a vote request from a node that lost entries to disk corruption", () =>
   assertViolates("I19 durable before promised: who lost", (scene) => {
     const { n1 } = scene;
     scene.write(n1, [3, 3, 3]).keep(n1, 3, n1.id);

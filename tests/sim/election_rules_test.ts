@@ -36,26 +36,26 @@ const LATER: readonly Message[] = [
 ];
 
 for (const message of LATER) {
-  Deno.test(`the observer refuses a node that stays behind a ${message.type}`, () =>
+  Deno.test(`the invariant checker rejects a node that keeps its old term after receiving a later term in ${message.type}`, () =>
     assertViolates("I46 later terms are entered", (scene) => {
       const { n1, n2 } = scene.start(scene.n1).step(scene.n1);
       scene.receive(n1, n2, message).step(n1);
     }));
 }
 
-Deno.test("the observer refuses a leader that leads on in spite of a later term", () =>
+Deno.test("the invariant checker rejects a leader that stays leader after seeing a later term", () =>
   assertViolates("I46 later terms are", (scene) => {
     const { n1, n2 } = scene.lead(scene.n1);
     scene.receive(n1, n2, rejected(4, { index: 0, hint: [0, 0] })).step(n1);
   }));
 
-Deno.test("the observer refuses a leader that is not deposed when it hands over", () =>
+Deno.test("the invariant checker rejects a leader that ignores the later term of a leadership transfer's vote request", () =>
   assertViolates("I46 later terms are", (scene) => {
     const { n1, n2 } = scene.lead(scene.n1);
     scene.receive(n1, n2, voteRequest(4, [0, 0], true)).step(n1);
   }));
 
-Deno.test("a term is entered at once, and none that nobody is in or that a leader is kept against", () => {
+Deno.test("the invariant checker allows ignoring the later term of a pre-vote, or of a vote request under a live leader", () => {
   const scene = new Scene();
   const { n1, n2, n3 } = scene.lead(scene.n1);
   scene.receive(n1, n3, preVoteRequest(9, [0, 0])).receive(n1, n3, preVote(9, true)).step(n1);
@@ -70,7 +70,7 @@ function withLeases(): Scene {
   return new Scene({ ...DEFAULT_TIMING, leaseDriftMs: 1 });
 }
 
-Deno.test("a node that may have promised to grant no vote stays in its term, and refuses", () => {
+Deno.test("with leases on, the invariant checker lets a node deny votes and keep its term while a lease may be active", () => {
   const scene = withLeases();
   const { n1, n2, n3 } = scene;
   const ask = () => {
@@ -84,7 +84,7 @@ Deno.test("a node that may have promised to grant no vote stays in its term, and
   ask();
 });
 
-Deno.test("the observer refuses a node that has promised nothing any more, and refuses", () =>
+Deno.test("the invariant checker rejects a pre-vote denied after the leader's lease has expired", () =>
   assertViolates("I48 votes are refused", () => {
     const scene = withLeases();
     const { n1, n3 } = scene.start(scene.n1);
@@ -102,14 +102,14 @@ function learning({ n1 }: Scene): Impostor {
 const OTHERS = configurationOf(members(3).members.slice(1));
 const withoutN1 = configurationEntry([1, 3], OTHERS);
 
-Deno.test("the observer refuses a node without a vote that asks for pre-votes", () =>
+Deno.test("the invariant checker rejects a learner that requests pre-votes", () =>
   assertViolates("I17 only voters count: only", (scene) => {
     const n1 = learning(scene);
     scene.start(n1).step(n1).send(preVoteRequest(4, [0, 0]), n1);
   }));
 
 Deno.test(
-  "the observer refuses a node without a vote that is asked to campaign",
+  "the invariant checker rejects a learner that becomes a candidate on timeout_now",
   () =>
     assertViolates("I17 only voters count: only", (scene) => {
       const n1 = learning(scene);
@@ -129,14 +129,14 @@ function removed(): Scene {
   return scene.lead(n2, 1).start(n1);
 }
 
-Deno.test("the observer refuses a removed node that campaigns though it knows", () =>
+Deno.test("the invariant checker rejects a node that campaigns after it knows that its removal is committed", () =>
   assertViolates("I17 only voters count: only", () => {
     const scene = removed();
     const { n1 } = scene;
     scene.step(n1, { commitIndex: 1 }).step(n1).send(preVoteRequest(4, [0, 0]), n1);
   }));
 
-Deno.test("a removed node may campaign until it knows, a new one once it holds that it votes", () => {
+Deno.test("the invariant checker allows campaigns before a node's removal commits, and once its promotion is appended", () => {
   const scene = removed();
   const { n1 } = scene;
   scene.step(n1).step(n1).send(preVoteRequest(4, [0, 0]), n1);
@@ -155,21 +155,21 @@ function free(): Scene {
   return scene.write(scene.n1, [1, 2]);
 }
 
-Deno.test("the observer refuses a pre-vote refused to a later log", () =>
+Deno.test("the invariant checker rejects a pre-vote denied to a candidate with a more up-to-date log", () =>
   assertViolates("I48 votes are refused with cause", () => {
     const scene = free();
     const { n1, n3 } = scene;
     scene.receive(n1, n3, preVoteRequest(4, [1, 3])).send(preVote(3, false), n1, "n3");
   }));
 
-Deno.test("the observer refuses a vote refused to a later log", () =>
+Deno.test("the invariant checker rejects a vote denied to a candidate with a more up-to-date log", () =>
   assertViolates("I48 votes are refused with cause", () => {
     const scene = free();
     const { n1, n3 } = scene;
     scene.receive(n1, n3, voteRequest(4, [1, 3])).keep(n1, 4).send(vote(4, false), n1, "n3");
   }));
 
-Deno.test("the observer refuses a vote refused in a hand-over", () =>
+Deno.test("the invariant checker rejects a vote denied to the up-to-date target of a leadership transfer", () =>
   assertViolates("I48 votes are refused with cause", () => {
     const scene = free();
     const { n1, n2, n3 } = scene;
@@ -177,7 +177,7 @@ Deno.test("the observer refuses a vote refused in a hand-over", () =>
     scene.keep(n1, 4).send(vote(4, false), n1, "n3");
   }));
 
-Deno.test("the observer refuses a second refusal for one cause", () =>
+Deno.test("the invariant checker rejects an unjustified pre-vote denial that follows a justified one", () =>
   assertViolates("I48 votes are refused with cause", () => {
     const scene = free();
     const { n1, n3 } = scene;
@@ -185,7 +185,7 @@ Deno.test("the observer refuses a second refusal for one cause", () =>
     scene.receive(n1, n3, preVoteRequest(4, [2, 2])).send(preVote(3, false), n1, "n3");
   }));
 
-Deno.test("a vote is refused to a log behind, in an earlier term, for a leader, to a second, if alone", () => {
+Deno.test("the invariant checker allows denying a vote for a stale log or term, a live leader or an earlier vote", () => {
   const preVoteRefused = (before: (scene: Scene) => void, term = 4) => {
     const scene = free();
     before(scene);
@@ -212,7 +212,7 @@ Deno.test("a vote is refused to a log behind, in an earlier term, for a leader, 
 });
 
 Deno.test(
-  "the observer refuses a pre-candidate that encourages its rival and goes on",
+  "the invariant checker rejects a pre-candidate that grants a pre-vote to a lower-id rival and keeps campaigning",
   () =>
     assertViolates("I49 votes are not split", (scene) => {
       const { n1, n2 } = scene.start(scene.n2);
@@ -233,13 +233,13 @@ function campaigning(): Scene {
   return scene.keep(n1, 3, n1.id).step(n1).tell(n1, { kind: "peer_up", peer: n2.id }).step(n1);
 }
 
-Deno.test("the observer refuses a candidate that does not ask again", () =>
+Deno.test("the invariant checker rejects a candidate that does not resend its vote request when a peer reconnects", () =>
   assertViolates("I49 votes are not split", () => {
     const scene = campaigning();
     scene.send(voteRequest(3, [0, 0]), scene.n1, "n3").step(scene.n1);
   }));
 
-Deno.test("a candidate that steps back, has the earlier id, campaigned again or need not splits no vote", () => {
+Deno.test("the invariant checker reports no split vote when a candidate backs off, wins the id tie-break or asks again", () => {
   const back = new Scene();
   const { n1, n2, n3 } = back.start(back.n2);
   n2.role = "pre_candidate";
@@ -271,7 +271,7 @@ Deno.test("a candidate that steps back, has the earlier id, campaigned again or 
 });
 
 Deno.test(
-  "the observer refuses an acknowledgement of an earlier term",
+  "the invariant checker rejects an append acknowledgement sent in a term that the node has already left",
   () =>
     assertViolates("I19 durable before promised: no promise", (scene) => {
       const { n1 } = scene;
@@ -279,7 +279,7 @@ Deno.test(
     }),
 );
 
-Deno.test("the observer refuses a promise that a batch of a later term lets go", () =>
+Deno.test("the invariant checker rejects an acknowledgement of an old term released by a disk write of a later term", () =>
   assertViolates("I19 durable before promised: no", () => {
     const { n1, observer } = held(4);
     observer.onReleased(n1, [{ to: "n2" as NodeId, message: accepted(3, 1) }]);
@@ -294,7 +294,7 @@ function held(term: number): Scene {
   return scene;
 }
 
-Deno.test("messages of a batch are of its term, whatever their node has received since", () => {
+Deno.test("the invariant checker judges a message by the term of its disk write, not by the node's later term", () => {
   const { n1, observer } = held(3);
   const envelope = { to: "n2" as NodeId, message: accepted(3, 1) };
   n1.disk.hardState = { term: 4 as Term, votedFor: null };
@@ -322,7 +322,7 @@ function installing(
   return scene.keep(n1, 4, n3.id).send(vote(4, true), n1, "n3");
 }
 
-Deno.test("a vote waits for a snapshot that is being installed, and is as good as when it was given", () => {
+Deno.test("the invariant checker allows a vote decided before the voter learns that a snapshot was installed", () => {
   installing(({ ask, install }) => {
     ask();
     install();
@@ -333,7 +333,7 @@ Deno.test("a vote waits for a snapshot that is being installed, and is as good a
   });
 });
 
-Deno.test("the observer refuses a vote for a log behind a snapshot that its voter knows of", () =>
+Deno.test("the invariant checker rejects a vote for a candidate whose log is behind the voter's installed snapshot", () =>
   assertViolates("I14 votes for what", () => {
     installing(({ ask, hear, install }) => {
       install();

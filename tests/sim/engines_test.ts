@@ -4,7 +4,7 @@
 import { assertAlmostEquals } from "@std/assert";
 import { exponentialOf, logarithmOf } from "../../sim/clock/chance.ts";
 
-Deno.test("logarithms and powers of the simulator are right to fourteen digits", () => {
+Deno.test("the simulator's own log and exp functions match Math.log and Math.exp to about 13 digits", () => {
   for (let value = 1e-16; value < 1e6; value *= 1.37) {
     assertAlmostEquals(logarithmOf(value) / Math.log(value), 1, 1e-14);
   }

@@ -29,7 +29,7 @@ Deno.test("an event may schedule others, also for the same moment", () => {
   assertEquals(ran, ["first 5", "second 5", "then 5", "never back 5"]);
 });
 
-Deno.test("time passes up to the next event and never back", () => {
+Deno.test("advanceTo never moves time backward or past the next event", () => {
   const queue = new EventQueue();
   queue.after(10, () => {});
   queue.advanceTo(4);

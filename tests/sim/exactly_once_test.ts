@@ -151,7 +151,7 @@ function finish(cluster: Cluster<CommandResult>, requests: readonly NamedRequest
 }
 
 Deno.test(
-  `[system] increments repeated under their key count once, whoever leads, in ${SEEDS} seeds`,
+  `[system] increments retried with an idempotency key apply exactly once across leader changes, in ${SEEDS} seeds`,
   slow,
   () => {
     let replays = 0;

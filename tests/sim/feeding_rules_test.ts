@@ -19,7 +19,7 @@ import {
 
 const { electionTimeoutMsMin } = DEFAULT_TIMING;
 
-Deno.test("the observer refuses a removed leader that leads on", () =>
+Deno.test("the invariant checker rejects a leader that stays leader after its removal is committed", () =>
   assertViolates("I17 only voters count: a leader whose", (scene) => {
     const { n1, n2, n3 } = scene;
     const others = configurationOf(members(3).members.slice(1));
@@ -48,10 +48,10 @@ function promote(scene: Scene, before: (scene: Scene, n4: Impostor) => void, beh
 
 const CAUGHT_UP = "I16 configurations: who comes to vote has caught up";
 
-Deno.test("the observer refuses a voter that never answered", () =>
+Deno.test("the invariant checker rejects promoting a learner that never responded", () =>
   assertViolates(CAUGHT_UP, (scene) => promote(scene, () => {})));
 
-Deno.test("the observer refuses a voter that never took an append", () =>
+Deno.test("the invariant checker rejects promoting a learner that never accepted an append", () =>
   assertViolates(CAUGHT_UP, (scene) => {
     promote(scene, ({ n1 }, n4) => {
       scene.receive(n1, n4, heartbeatAnswer(3)).receive(
@@ -62,7 +62,7 @@ Deno.test("the observer refuses a voter that never took an append", () =>
     });
   }));
 
-Deno.test("the observer refuses a voter that is not there any more", () =>
+Deno.test("the invariant checker rejects promoting a learner that has been silent for an election timeout", () =>
   assertViolates(CAUGHT_UP, (scene) => {
     promote(scene, ({ n1, n2 }, n4) => {
       scene.receive(n1, n4, accepted(3, 1));
@@ -71,17 +71,17 @@ Deno.test("the observer refuses a voter that is not there any more", () =>
     });
   }));
 
-Deno.test("the observer refuses a voter that lacks too much", () =>
+Deno.test("the invariant checker rejects promoting a learner that is more than 1,000 entries behind", () =>
   assertViolates(CAUGHT_UP, (scene) => {
     promote(scene, ({ n1 }, n4) => scene.receive(n1, n4, accepted(3, 1)), 1_001);
   }));
 
-Deno.test("the observer refuses a voter that answered in another term", () =>
+Deno.test("the invariant checker rejects promoting a learner whose only acknowledgement is from an earlier term", () =>
   assertViolates(CAUGHT_UP, (scene) => {
     promote(scene, ({ n1 }, n4) => scene.receive(n1, n4, accepted(2, 1)));
   }));
 
-Deno.test("a learner that has caught up may come to vote", () => {
+Deno.test("the invariant checker allows promoting a learner that has caught up", () => {
   promote(new Scene(), (scene, n4) => {
     scene.receive(scene.n1, n4, accepted(3, 1));
     scene.n1.clock.monotonicMs = electionTimeoutMsMin - 1;
@@ -101,7 +101,7 @@ function feeding(): Scene {
 
 const LATE = "I47 late answers move nothing: nothing is sent again";
 
-Deno.test("the observer refuses entries that are sent again after a late refusal", () =>
+Deno.test("the invariant checker rejects a leader that resends entries after an outdated append rejection", () =>
   assertViolates(LATE, () => {
     const scene = feeding();
     const { n1, n2 } = scene;
@@ -109,7 +109,7 @@ Deno.test("the observer refuses entries that are sent again after a late refusal
     scene.send(append(3, { previous: [4, 3], entries: [3] }));
   }));
 
-Deno.test("the observer refuses entries that are sent again in a later step", () =>
+Deno.test("the invariant checker rejects a leader that resends entries later than the step that handled a heartbeat response", () =>
   assertViolates(LATE, () => {
     const scene = feeding();
     const { n1, n2 } = scene;
@@ -117,13 +117,13 @@ Deno.test("the observer refuses entries that are sent again in a later step", ()
     scene.send(append(3, { previous: [4, 3], entries: [3] }));
   }));
 
-Deno.test("the observer refuses a commit that is announced twice", () =>
+Deno.test("the invariant checker rejects a leader that sends the same commit index update twice", () =>
   assertViolates(LATE, () => {
     const announcement = append(3, { previous: [5, 3], commit: 5 });
     feeding().send(announcement).send(announcement);
   }));
 
-Deno.test("the observer refuses a probe that is repeated for a refusal of another", () =>
+Deno.test("the invariant checker rejects a leader that repeats a probe after the rejection of a different append", () =>
   assertViolates(LATE, () => {
     const scene = feeding();
     const { n1, n2 } = scene;
@@ -132,7 +132,7 @@ Deno.test("the observer refuses a probe that is repeated for a refusal of anothe
     scene.send(append(3, { previous: [4, 3] }));
   }));
 
-Deno.test("the observer refuses an append to who is being sent a snapshot", () =>
+Deno.test("the invariant checker rejects an append to a follower that is being sent a snapshot", () =>
   assertViolates(LATE, () => {
     const scene = feeding();
     const { n1, n2 } = scene;
@@ -141,7 +141,7 @@ Deno.test("the observer refuses an append to who is being sent a snapshot", () =
     scene.send(append(3, { previous: [4, 3] }));
   }));
 
-Deno.test("the observer refuses what was acknowledged sent again", () =>
+Deno.test("the invariant checker rejects a leader that resends entries that the follower already acknowledged", () =>
   assertViolates("I47 late answers move nothing: what was", () => {
     const scene = feeding();
     const { n1, n2 } = scene;
@@ -149,7 +149,7 @@ Deno.test("the observer refuses what was acknowledged sent again", () =>
     scene.send(append(3, { previous: [3, 3], entries: [3] }));
   }));
 
-Deno.test("a leader goes back for a link after a snapshot that no append has followed", () => {
+Deno.test("the invariant checker allows probing a follower that reconnects right after installing a snapshot", () => {
   const scene = feeding();
   const { n1, n2 } = scene;
   scene.send(chunk(3, { meta: snapshot([4, 3]) }));
@@ -159,7 +159,7 @@ Deno.test("a leader goes back for a link after a snapshot that no append has fol
   scene.step(n1).send(append(3, { previous: [5, 3] }));
 });
 
-Deno.test("a leader goes back for a refusal, damage, a link, a lost append, and after a snapshot", () => {
+Deno.test("the invariant checker allows resending after a rejection, corruption, reconnect, lost append or snapshot", () => {
   const again = (before: (scene: Scene) => void, index = 4) => {
     const scene = feeding();
     before(scene);
@@ -199,7 +199,7 @@ Deno.test("a leader goes back for a refusal, damage, a link, a lost append, and 
   }, 0);
 });
 
-Deno.test("entries that a leader counts stay counted, also in its last messages", () => {
+Deno.test("the invariant checker allows a deposed leader's last heartbeat to use match indexes from its term", () => {
   const scene = new Scene();
   const { n1, n2 } = scene.lead(scene.n1);
   const deposing = rejected(4, { index: 0, hint: [0, 0] });
@@ -217,43 +217,43 @@ function promised(message: Message = accepted(3, 3)): Scene {
 
 const KEPT = "I15 match index: what was acknowledged is not refused";
 
-Deno.test("the observer refuses a follower that has less than it acknowledged", () =>
+Deno.test("the invariant checker rejects a follower whose rejection reports a shorter log than it acknowledged", () =>
   assertViolates(KEPT, () => {
     promised().send(rejected(3, { index: 9, hint: [2, 3] }));
   }));
 
-Deno.test("the observer refuses a follower that refuses what it acknowledged", () =>
+Deno.test("the invariant checker rejects a follower that rejects an append at an index that it acknowledged", () =>
   assertViolates(KEPT, () => {
     promised().send(rejected(3, { index: 3, hint: [3, 3] }));
   }));
 
-Deno.test("the observer refuses a follower that refuses what it installed", () =>
+Deno.test("the invariant checker rejects a follower that rejects an append at the index of its installed snapshot", () =>
   assertViolates(KEPT, () => {
     const installed = chunkAnswer(3, { index: 3, next: 4, installed: true });
     promised(installed).send(rejected(3, { index: 3, hint: [3, 3] }));
   }));
 
-Deno.test("the observer refuses a second answer to one message of old", () =>
+Deno.test("the invariant checker rejects two append rejections in response to one message from an old term", () =>
   assertViolates(KEPT, () => {
     const scene = promised();
     const refusal = rejected(3, { index: 3, hint: [3, 3] });
     scene.receive(scene.n1, scene.n2, heartbeat(2)).send(refusal).send(refusal);
   }));
 
-Deno.test("the observer refuses a refusal of what no message of old asks for", () =>
+Deno.test("the invariant checker rejects an append rejection at an acknowledged index that no old-term message explains", () =>
   assertViolates(KEPT, () => {
     const scene = promised();
     scene.receive(scene.n1, scene.n2, heartbeat(2)).send(rejected(3, { index: 2, hint: [3, 3] }));
   }));
 
-Deno.test("the observer refuses an answer to what came before a crash", () =>
+Deno.test("the invariant checker rejects an append rejection in response to a message received before a crash", () =>
   assertViolates(KEPT, () => {
     const scene = promised();
     scene.receive(scene.n1, scene.n2, heartbeat(2)).observer.onCrashed(scene.n1.id);
     scene.send(rejected(3, { index: 3, hint: [3, 3] }));
   }));
 
-Deno.test("a follower answers the leader of old late, when its term is durable or in a later turn", () => {
+Deno.test("the invariant checker allows a follower's delayed rejection of a message from an old term", () => {
   const refusal = rejected(3, { index: 3, hint: [3, 3] });
   const early = new Scene();
   early.write(early.n1, [3, 3, 3]).receive(early.n1, early.n2, heartbeat(2)).step(early.n1);
@@ -265,7 +265,7 @@ Deno.test("a follower answers the leader of old late, when its term is durable o
   late.send(refusal);
 });
 
-Deno.test("a follower refuses what lies beyond, what it lost to damage, another, and the leader of old", () => {
+Deno.test("the invariant checker allows rejecting appends past the log's end, after corruption, or from an old leader", () => {
   promised().send(rejected(3, { index: 4, hint: [3, 3] }));
   promised().send(rejected(3, { index: 3, hint: [0, 0], isDamaged: true }));
   promised().send(rejected(3, { index: 3, hint: [2, 3] }), undefined, "n3");
@@ -287,14 +287,14 @@ function unanswered(): Scene {
   return scene;
 }
 
-Deno.test("the observer refuses a lost append that is not sent again", () =>
+Deno.test("the invariant checker rejects a leader that does not resend a lost append", () =>
   assertViolates("I50 lost appends are sent again", () => {
     const scene = unanswered();
     const { n1, n2 } = scene;
     scene.receive(n1, n2, heartbeatAnswer(3)).step(n1).step(n1);
   }));
 
-Deno.test("nothing is owed to who is silent, took it all, has just spoken, or may need a snapshot", () => {
+Deno.test("the invariant checker requires no resend to a silent, caught-up, recently heard or snapshot-bound follower", () => {
   const owesNothing = (before: (scene: Scene) => void) => {
     const scene = unanswered();
     before(scene);

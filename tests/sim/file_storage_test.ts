@@ -73,13 +73,13 @@ async function writeOne(cluster: Cluster<number>, text: string): Promise<void> {
   await runUntil(cluster, () => cluster.replies.has(request));
 }
 
-Deno.test("data that a store calls durable are synced", async () => {
+Deno.test("FileStorage writes entries and a snapshot without violating the simulator's fsync check", async () => {
   const { cluster } = await onFiles();
   const snapshots = () => cluster.node("n1").status()!.snapshotIndex;
   while (snapshots() === 0) await writeOne(cluster, "x".repeat(100));
 });
 
-Deno.test("a batch that is called durable and is not synced is found at once (I33)", async () => {
+Deno.test("the simulator detects a batch that is reported durable without being synced (I33)", async () => {
   const { cluster, lie } = await onFiles();
   lie();
   const violation = await violationOf(() => writeOne(cluster, "a"));
@@ -145,7 +145,7 @@ function turnBitIn(vfs: MemoryVfs, text: string): void {
   vfs.writeFile("data", { name, bytes });
 }
 
-Deno.test("the ledger takes what a start finds of a repair that a kill interrupted", async () => {
+Deno.test("after a crash at any point of a log repair, the simulator's disk model matches what recovery finds", async () => {
   const found = new Set<boolean>();
   for (let events = 0, isDone = false; !isDone; events++) {
     const { first, ledger, start, storage, write } = await onDamagedFiles();

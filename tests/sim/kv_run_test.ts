@@ -19,7 +19,7 @@ import { heavy } from "../support/heavy.ts";
 
 // The marks count each kind of command, operation and mutation that took effect.
 Deno.test(
-  "[system] every kind of command is applied under faults, and all answers have one explanation",
+  "[system] simulated runs apply every kind of KV command under faults and violate no invariant",
   slow,
   async () => {
     // Few runs are heavy: large batches demand their marks.
@@ -64,28 +64,36 @@ class Misreading extends KvStateMachine {
   }
 }
 
-Deno.test("a store that counts a repeated request twice is found out (I22)", heavy, async () => {
-  // Asked for again under its name, it acts again: the name is not looked at.
-  const nameless = ({ once: _, ...command }: Command & { once?: unknown }) => command as Command;
-  const createMachine = () => new Misreading(nameless);
-  const workload = { ...KV, createMachine };
-  const found = new Set<string>();
-  for (let seed = 1; seed <= 12 && !found.has("I22 exactly once"); seed++) {
-    const { violation } = await runSeed(seed, { workload, stormMsMax: 30_000 });
-    if (violation !== null) found.add(violation.invariant);
-  }
-  assertEquals([...found], ["I22 exactly once"]);
-});
+Deno.test(
+  "the simulator detects a store that applies a retried request twice (I22)",
+  heavy,
+  async () => {
+    // Asked for again under its name, it acts again: the name is not looked at.
+    const nameless = ({ once: _, ...command }: Command & { once?: unknown }) => command as Command;
+    const createMachine = () => new Misreading(nameless);
+    const workload = { ...KV, createMachine };
+    const found = new Set<string>();
+    for (let seed = 1; seed <= 12 && !found.has("I22 exactly once"); seed++) {
+      const { violation } = await runSeed(seed, { workload, stormMsMax: 30_000 });
+      if (violation !== null) found.add(violation.invariant);
+    }
+    assertEquals([...found], ["I22 exactly once"]);
+  },
+);
 
-Deno.test("a store that carries out half of a transaction is found out (I30)", heavy, async () => {
-  const half = (command: Command): Command =>
-    command.kind === "commit" && command.operations.length > 1
-      ? { ...command, operations: command.operations.slice(1) }
-      : command;
-  await findsOut("I30 transactions are atomic", () => new Misreading(half));
-});
+Deno.test(
+  "the simulator detects a store that applies only part of a transaction (I30)",
+  heavy,
+  async () => {
+    const half = (command: Command): Command =>
+      command.kind === "commit" && command.operations.length > 1
+        ? { ...command, operations: command.operations.slice(1) }
+        : command;
+    await findsOut("I30 transactions are atomic", () => new Misreading(half));
+  },
+);
 
-Deno.test("a store whose leases never end is found out (I28)", heavy, async () => {
+Deno.test("the simulator detects a store whose leases never expire (I28)", heavy, async () => {
   class Undying extends KvStateMachine {
     override apply(entry: Entry) {
       return super.apply({ ...entry, timeMs: 1 });
@@ -99,7 +107,7 @@ Deno.test("a store whose leases never end is found out (I28)", heavy, async () =
 });
 
 Deno.test(
-  "a store that tells a watch of all but one event of a revision is found out (I27)",
+  "the simulator detects a store that sends watchers only the first event of each revision (I27)",
   heavy,
   async () => {
     class Forgetful extends KvStateMachine {
@@ -111,7 +119,7 @@ Deno.test(
   },
 );
 
-Deno.test("a store that reads what stood there one revision ago is found out (I24)", async () => {
+Deno.test("the simulator detects a store whose reads are one revision stale (I24)", async () => {
   class Behind extends KvStateMachine {
     override range(request: Parameters<KvStateMachine["range"]>[0]) {
       const revision = Math.max(this.compactRevision, (request.revision ?? this.revision) - 1);
@@ -121,7 +129,7 @@ Deno.test("a store that reads what stood there one revision ago is found out (I2
   await findsOut("I24 reads see what was acknowledged", () => new Behind());
 });
 
-Deno.test("a snapshot that does not load, or loads as another state, is found out (I13)", async () => {
+Deno.test("the simulator detects a snapshot that fails to load or restores a different state (I13)", async () => {
   class Truncating extends KvStateMachine {
     override snapshot() {
       return [...super.snapshot()].slice(0, -1);

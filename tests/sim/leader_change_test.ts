@@ -41,7 +41,7 @@ function checkWritesOutlast(fault: Fault, { version = 1, isLeaderUp = true } = {
 }
 
 // [P-10]
-Deno.test("every write takes effect once while the leader is cut off", heavy, () => {
+Deno.test("every write is applied exactly once when the leader is partitioned away", heavy, () => {
   checkWritesOutlast((cluster, leader) => {
     cluster.isolate(leader);
     cluster.queue.after(3_000, () => cluster.network.heal());
@@ -49,7 +49,7 @@ Deno.test("every write takes effect once while the leader is cut off", heavy, ()
 });
 
 // [P-10]
-Deno.test("every write takes effect once while the leader is paused", heavy, () => {
+Deno.test("every write is applied exactly once when the leader is paused", heavy, () => {
   checkWritesOutlast((cluster, leader) => {
     cluster.node(leader).pause();
     cluster.queue.after(3_000, () => cluster.node(leader).resume());
@@ -57,22 +57,30 @@ Deno.test("every write takes effect once while the leader is paused", heavy, () 
 });
 
 // [P-10]
-Deno.test("every write at a follower takes effect once if the leader crashes", heavy, () => {
-  checkWritesOutlast((cluster, leader) => cluster.crash(leader), { isLeaderUp: false });
-});
+Deno.test(
+  "every write sent to a follower is applied exactly once when the leader crashes",
+  heavy,
+  () => {
+    checkWritesOutlast((cluster, leader) => cluster.crash(leader), { isLeaderUp: false });
+  },
+);
 
 // [P-12]
-Deno.test("at version 5 that also holds if the leader restarts at once", heavy, () => {
-  const restart: Fault = (cluster, leader) => {
-    cluster.crash(leader);
-    cluster.start(leader);
-  };
-  checkWritesOutlast(restart, { version: 5, isLeaderUp: false });
-});
+Deno.test(
+  "at cluster version 5, writes sent to followers apply exactly once if the leader crashes and restarts at once",
+  heavy,
+  () => {
+    const restart: Fault = (cluster, leader) => {
+      cluster.crash(leader);
+      cluster.start(leader);
+    };
+    checkWritesOutlast(restart, { version: 5, isLeaderUp: false });
+  },
+);
 
 // [P-11]
 Deno.test(
-  "a write that its node finds only in a snapshot is unknown, and takes effect once",
+  "a write applies once but reports an unknown outcome if its node catches up past it by snapshot",
   heavy,
   () => {
     for (const isAtLeader of [true, false]) {

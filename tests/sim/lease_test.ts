@@ -33,12 +33,12 @@ function cutOff({ cluster, leader, others }: Stage): void {
 }
 
 const TROUBLES: Readonly<Record<string, (stage: Stage) => void>> = {
-  "every link to the leader breaks, and both ends are told": (stage) => {
+  "every link to the leader breaks and both ends see the disconnect": (stage) => {
     const { cluster, leader, others } = stage;
     cutOff(stage);
     for (const other of others) cluster.breakLink(leader, other);
   },
-  "the voters that the lease rests on restart, and the others want to vote": (stage) => {
+  "the voters that granted the lease restart while another follower wants an election": (stage) => {
     const { cluster, random, leader, others } = stage;
     const [deaf, ...loyal] = others;
     cluster.network.cut(leader, deaf!);
@@ -49,7 +49,7 @@ const TROUBLES: Readonly<Record<string, (stage: Stage) => void>> = {
       cluster.start(id);
     }
   },
-  "a request to take over comes after the hand-over was given up": (stage) => {
+  "a request to take over leadership arrives after the transfer was aborted": (stage) => {
     const { cluster, random, leader, others } = stage;
     const target = others[0];
     const clogMs = 130 + random() * 100;
@@ -60,7 +60,7 @@ const TROUBLES: Readonly<Record<string, (stage: Stage) => void>> = {
     cluster.network.cutAll(others.map((from) => ({ from, to: leader })));
     cluster.runFor(2.5);
   },
-  "answers take most of an election timeout": (stage) => {
+  "responses to the leader take most of an election timeout": (stage) => {
     const { cluster, random, leader, others } = stage;
     const byMs = 60 + random() * 35;
     for (const from of others) cluster.network.slow({ from, to: leader }, byMs);

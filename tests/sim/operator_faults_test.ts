@@ -24,7 +24,7 @@ async function marksOf(name: string): Promise<ReadonlySet<string>> {
 }
 
 Deno.test(
-  "[system] a node that is made to campaign while its leader lives wins without harm",
+  "[system] forcing a node to campaign against a live leader violates no invariant, even when it wins",
   slow,
   async () => {
     const marks = await marksOf("campaign");
@@ -34,7 +34,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a leader deposed as fast as can be serves no read of the past",
+  "[system] a leader that is deposed as quickly as possible serves no stale read",
   slow,
   async () => {
     const marks = await marksOf("coup");
@@ -43,13 +43,21 @@ Deno.test(
   },
 );
 
-Deno.test("[system] states saved out of turn, and log let go, do no harm", slow, async () => {
-  assert((await marksOf("compaction")).has("a snapshot was taken out of turn"));
-});
+Deno.test(
+  "[system] forced snapshots and log compactions at random times violate no invariant",
+  slow,
+  async () => {
+    assert((await marksOf("compaction")).has("a snapshot was taken out of turn"));
+  },
+);
 
-Deno.test("[system] strangers are turned away, and change nothing", slow, async () => {
-  const marks = await marksOf("stranger");
-  for (const refusal of ["wrong_cluster", "wrong_node", "other_incarnation", "bad_proof"]) {
-    assert(marks.has(`a stranger was refused: ${refusal}`), refusal);
-  }
-});
+Deno.test(
+  "[system] peers with a wrong cluster, node id, incarnation or secret are rejected and violate no invariant",
+  slow,
+  async () => {
+    const marks = await marksOf("stranger");
+    for (const refusal of ["wrong_cluster", "wrong_node", "other_incarnation", "bad_proof"]) {
+      assert(marks.has(`a stranger was refused: ${refusal}`), refusal);
+    }
+  },
+);

@@ -18,7 +18,7 @@ class ForgetfulMachine extends JournalMachine {
 const FORGETFUL: WorkloadKind<number> = { ...JOURNAL, createMachine: () => new ForgetfulMachine() };
 
 Deno.test(
-  "[system] a state machine of one's own is run through the same faults",
+  "[system] a custom state machine runs under the simulator's faults without a violation",
   slow,
   async () => {
     for (let seed = 1; seed <= 15; seed++) {
@@ -38,7 +38,7 @@ async function firstFailure(): Promise<SeedReport> {
 }
 
 Deno.test(
-  "[system] a broken promise is reported with its rule and the last events, and shrinks",
+  "[system] a violation is reported with its invariant and last events, and shrinkRun minimizes the failing run",
   slow,
   async () => {
     const report = await firstFailure();
@@ -53,7 +53,7 @@ Deno.test(
   },
 );
 
-Deno.test("leaving out a class of faults leaves the rest of the plan as it was", () => {
+Deno.test("excluding a fault class leaves the rest of a seed's plan unchanged", () => {
   for (let seed = 1; seed <= 50; seed++) {
     const whole = planOf(seed);
     const [first = "drop", ...others] = whole.faults;

@@ -62,7 +62,7 @@ const allApplied = (subject: Cluster<number>) => () =>
 
 // [D-7]
 // [X-3]
-Deno.test("a node that lost an entry while it was down is whole again by its peers", () => {
+Deno.test("a node whose log entries were corrupted while it was down repairs them from its peers", () => {
   for (let seed = 1; seed <= 10; seed++) {
     const subject = fallen({ seed });
     subject.node("n1").disk.lose(indexOf(4));
@@ -75,7 +75,7 @@ Deno.test("a node that lost an entry while it was down is whole again by its pee
 
 // [D-7]
 // [X-3]
-Deno.test("a majority damaged at different entries heals, each from the other, though none of it may lead", () => {
+Deno.test("two nodes with different corrupt entries repair each other without a leader, then elect one", () => {
   for (let seed = 1; seed <= 10; seed++) {
     const subject = fallen({ seed });
     subject.node("n1").disk.lose(indexOf(3));
@@ -93,7 +93,7 @@ Deno.test("a majority damaged at different entries heals, each from the other, t
 });
 
 // [X-2] [X-3]
-Deno.test("while an entry is lost on all that run nobody leads and nothing is applied behind it", () => {
+Deno.test("while an entry is corrupt on all running nodes, no leader is elected and no later entry is applied", () => {
   const subject = fallen();
   for (const id of ["n1", "n2"]) {
     subject.node(id).disk.lose(indexOf(6));
@@ -112,7 +112,7 @@ Deno.test("while an entry is lost on all that run nobody leads and nothing is ap
 });
 
 // [X-3]
-Deno.test("a node behind in the log, with no chance to lead, still gives what the others lost", () => {
+Deno.test("a lagging node that cannot become leader still supplies an entry that is corrupt on the others", () => {
   const subject = new Cluster<number>({
     seed: 3,
     size: 3,
@@ -136,7 +136,7 @@ Deno.test("a node behind in the log, with no chance to lead, still gives what th
 });
 
 // [D-7]
-Deno.test("repairs that a crash interrupts begin again, and end", heavy, () => {
+Deno.test("log repair completes although the node crashes repeatedly during it", heavy, () => {
   for (let seed = 1; seed <= 20; seed++) {
     const subject = fallen({ seed, syncMsMax: 40 });
     for (const n of [2, 5, 11]) subject.node("n1").disk.lose(indexOf(n));
@@ -152,7 +152,7 @@ Deno.test("repairs that a crash interrupts begin again, and end", heavy, () => {
 });
 
 // [D-7]
-Deno.test("an entry that the others have only in a snapshot comes as a snapshot", () => {
+Deno.test("a corrupt entry that the peers have compacted away is repaired by installing a snapshot", () => {
   const subject = new Cluster<number>({
     seed: 8,
     size: 3,
@@ -217,7 +217,7 @@ function short(
 
 // [X-3]
 Deno.test(
-  "two of three that are up serve, though the entry that one lost is in the other's snapshot alone",
+  "two of three nodes recover and commit when one's corrupt entry exists only in the other's snapshot",
   heavy,
   () => {
     for (let seed = 1; seed <= 10; seed++) {
@@ -233,7 +233,7 @@ Deno.test(
 
 // [X-3]
 Deno.test(
-  "a snapshot comes without a leader from whoever is there, over a bad network, part by part",
+  "without a leader, a node repairs itself from a peer's chunked snapshot despite packet loss and a peer crash",
   heavy,
   () => {
     const network = { ...CALM_NETWORK, dropRate: 0.1, duplicateRate: 0.2, delayMsMax: 30 };
@@ -276,7 +276,7 @@ function ahead(seed: number): { subject: Cluster<number>; victim: NodeId; writes
 
 // [X-5]
 Deno.test(
-  "a node whose log begins behind the leader's newest snapshot has another one, though nothing is written",
+  "a node that lost its snapshots recovers from an idle leader whose last snapshot predates the node's log",
   heavy,
   () => {
     const clusters = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10].values().flatMap(ahead).take(5).toArray();

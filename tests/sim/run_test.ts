@@ -10,7 +10,7 @@ Deno.test("no invariant is broken in seeds 1 to 10", heavy, async () => {
 });
 
 Deno.test(
-  "[system] no invariant is broken in seeds 1 to 100, which reach every common situation",
+  "[system] no invariant is broken in seeds 1 to 100, which together cover every common scenario",
   needs(BEFORE_RELEASE),
   async () => {
     assertEquals(await runSeeds(1, 100), []);

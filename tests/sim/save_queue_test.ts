@@ -34,7 +34,7 @@ function captureAt(index: number) {
   return { point: snapshot([index, 1]), slices: [] };
 }
 
-Deno.test("snapshots go to the disk one by one, also those that an ending one brings about", () => {
+Deno.test("SaveQueue saves snapshots one at a time and in order, including one added by a completion callback", () => {
   const disk = new Disk();
   const queue: SaveQueue = new SaveQueue(disk as unknown as NodeStorage, (meta) => {
     if (meta?.last.index === 1) queue.add(captureAt(3));
@@ -48,7 +48,7 @@ Deno.test("snapshots go to the disk one by one, also those that an ending one br
   assertEquals(disk.saved, [1, 2, 3]);
 });
 
-Deno.test("a crash forgets what was to be saved", () => {
+Deno.test("SaveQueue.crash discards pending saves, so the next save starts immediately", () => {
   const disk = new Disk();
   const queue = new SaveQueue(disk as unknown as NodeStorage, () => {});
   queue.add(captureAt(1));

@@ -23,7 +23,7 @@ for (const simulator of Object.keys(RUNS) as SimulatorName[]) {
   });
 }
 
-Deno.test("no seven events break a rule of a new cluster, in any order", () => {
+Deno.test("an exhaustive search of all seven-event sequences in a new cluster finds no invariant violation", () => {
   const bounds = { terms: 2, entries: 2, crashes: 1, reads: 1, states: Infinity };
   const search = new Explorer({ ...bounds, start: "new", depth: 7 });
   const { violation, depth } = search.run();

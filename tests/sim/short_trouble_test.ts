@@ -41,31 +41,39 @@ function pauseIntoElection(cluster: TroubledCluster, voteMs: number): void {
 
 for (const trouble of ["pause", "leader's disk", "all disks"] as const) {
   // [E-13] [E-22] [E-23]
-  Deno.test(`writes go on when the trouble ends: ${trouble}`, heavy, () => {
-    for (const durationMs of [500, 1_300, 2_500]) {
-      for (const setup of setupsOf([1, 3, 5], durationMs)) {
-        const cluster = new TroubledCluster(setup);
-        cluster.suffer(trouble, () => cluster.writeFor(durationMs));
-        assertWritesGoOn(cluster, setup);
+  Deno.test(
+    `writes resume within a bounded time after a temporary stall ends: ${trouble}`,
+    heavy,
+    () => {
+      for (const durationMs of [500, 1_300, 2_500]) {
+        for (const setup of setupsOf([1, 3, 5], durationMs)) {
+          const cluster = new TroubledCluster(setup);
+          cluster.suffer(trouble, () => cluster.writeFor(durationMs));
+          assertWritesGoOn(cluster, setup);
+        }
       }
-    }
-  });
+    },
+  );
 }
 
 // [E-22] [E-23]
-Deno.test("writes go on when a leader resumes in the middle of an election", heavy, () => {
-  for (const [seed, syncs] of [0, 0.7, 1.5].entries()) {
-    for (const setup of setupsOf([3, 5], seed)) {
-      const cluster = new TroubledCluster(setup);
-      pauseIntoElection(cluster, syncs * setup.syncMs);
-      assertWritesGoOn(cluster, setup);
+Deno.test(
+  "writes resume within a bounded time when a paused leader wakes up during an election",
+  heavy,
+  () => {
+    for (const [seed, syncs] of [0, 0.7, 1.5].entries()) {
+      for (const setup of setupsOf([3, 5], seed)) {
+        const cluster = new TroubledCluster(setup);
+        pauseIntoElection(cluster, syncs * setup.syncMs);
+        assertWritesGoOn(cluster, setup);
+      }
     }
-  }
-});
+  },
+);
 
 // [E-13] [E-22]
 Deno.test(
-  "a leader whose disk stays slow costs one election, which another node wins",
+  "a leader whose disk stays slow is replaced by another node in exactly one election",
   heavy,
   () => {
     for (const slowMs of [2_200, 4_000]) {
@@ -83,7 +91,7 @@ Deno.test(
 
 // [E-21] [E-22]
 Deno.test(
-  "disks that all turn slow cost one election, with or without queued writes",
+  "all disks becoming slow causes exactly one election, with or without queued writes",
   heavy,
   () => {
     for (const writingMs of [1, 1_000]) {
@@ -103,7 +111,7 @@ Deno.test(
 );
 
 // [E-22]
-Deno.test("a deposed leader that is cut off keeps its term, and asks at a constant rate", () => {
+Deno.test("a deposed, isolated leader does not raise its term and sends messages at a bounded rate", () => {
   const cluster = new TroubledCluster({ seed: 1, size: 3, timing: ADAPTIVE_TIMING, syncMs: 50 });
   const former = cluster.node(cluster.runUntilLed());
   pauseIntoElection(cluster, 0);

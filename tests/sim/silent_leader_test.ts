@@ -27,7 +27,7 @@ function busy(
 
 // [E-18] [E-19]
 Deno.test(
-  "a leader that falls silent under writes is replaced within 550 ms, however many are left",
+  "a leader that is isolated right after writes is replaced within 550 ms, in clusters of 3 and 5",
   heavy,
   () => {
     for (const size of [3, 5]) {
@@ -42,7 +42,7 @@ Deno.test(
 );
 
 // [E-18]
-Deno.test("a follower that suspects the leader alone deposes nobody", () => {
+Deno.test("a single follower that loses contact with the leader causes no change of term or leader", () => {
   const { cluster, leader } = busy({ seed: 1, size: 3 });
   const { term } = cluster.node(leader).status()!;
   cluster.isolate(cluster.nodes.find(({ id }) => id !== leader)!.id);

@@ -8,7 +8,7 @@ const LIMIT = LIMITS.valueBytesMax;
 
 const many = (draw: () => number) => new Set(Array.from({ length: 5_000 }, draw));
 
-Deno.test("a heavy run draws every order of magnitude from one to the limit", () => {
+Deno.test("Sizes draws every power-of-two magnitude from 1 to the limit, and sizes right around the limit", () => {
   for (let seed = 1; seed <= 4; seed++) {
     const sizes = new Sizes(pcg32(seed), 1);
     const drawn = many(() => sizes.upTo(LIMIT, 10));
@@ -20,7 +20,7 @@ Deno.test("a heavy run draws every order of magnitude from one to the limit", ()
   }
 });
 
-Deno.test("sizes are light once the budget is spent", () => {
+Deno.test("Sizes draws only small sizes once its byte budget is spent", () => {
   const sizes = new Sizes(pcg32(1), 100);
   sizes.spend(100);
   assertEquals(Math.max(...many(() => sizes.around(LIMIT, 10))), 10);

@@ -90,7 +90,7 @@ function readStale(
 }
 
 Deno.test(
-  `[system] no stale read is staler than it promises, whoever is cut off, in ${SEEDS} seeds`,
+  `[system] stale reads never exceed maxStalenessMs under partitions and crashes, in ${SEEDS} seeds`,
   slow,
   () => {
     const records: Records = { acknowledged: [], served: 0, servedAtOnce: 0 };

@@ -26,7 +26,7 @@ async function foundOn(vfs: MemoryVfs): Promise<number | null> {
 }
 
 // [Q-14]
-Deno.test("a power cut in any step leaves the last completed record or the next one", async () => {
+Deno.test("after a power cut during recordApplied, lastApplied is the last completed index or the one in progress", async () => {
   for (let seed = 1; seed <= 300; seed++) {
     const { vfs, record } = await recording();
     let stepsLeft = seed % 20;
@@ -42,7 +42,7 @@ Deno.test("a power cut in any step leaves the last completed record or the next 
   }
 });
 
-Deno.test("a further record costs one sync, and those that wait for it share the next", async () => {
+Deno.test("concurrent recordApplied calls share one fsync and persist the highest index", async () => {
   const { vfs, store, record } = await recording(1);
   let syncs = 0;
   vfs.beforeOperation = ({ kind }) => void (syncs += kind.includes("sync") ? 1 : 0);
@@ -52,7 +52,7 @@ Deno.test("a further record costs one sync, and those that wait for it share the
   assertEquals(await foundOn(vfs), 4);
 });
 
-Deno.test("damage to any one byte uncovers no older record, also after a power cut", async () => {
+Deno.test("any damaged byte in the applied-index file yields no lastApplied rather than an older one", async () => {
   const { vfs, store } = await recording(1, 2, 3);
   await store.close();
   vfs.crash();
@@ -63,7 +63,7 @@ Deno.test("damage to any one byte uncovers no older record, also after a power c
   }
 });
 
-Deno.test("after a failed sync, the records of the next process are durable", async () => {
+Deno.test("recordApplied is durable again after a failed fsync and a restart", async () => {
   const { vfs, record } = await recording(1);
   vfs.beforeOperation = ({ kind }) => {
     if (kind === "sync") throw new Error("Input/output error");
@@ -77,7 +77,7 @@ Deno.test("after a failed sync, the records of the next process are durable", as
 });
 
 // [Q-14]
-Deno.test("a full disk keeps the record up to date, or has none", async () => {
+Deno.test("on a full disk the recorded applied index is either current or absent, never stale", async () => {
   const { vfs, store, record } = await recording(1);
   vfs.capacityBytes = vfs.usedBytes;
   await record(2);
@@ -92,7 +92,7 @@ Deno.test("a full disk keeps the record up to date, or has none", async () => {
   assertEquals(await foundOn(vfs), null);
 });
 
-Deno.test("the record of a discarded log, or of another cluster, does not count", async () => {
+Deno.test("an applied-index file left from a deleted log or another cluster is ignored", async () => {
   const { vfs, store } = await recording(7);
   await store.close();
   const record = { name: NAME, bytes: vfs.readFile(PATH, NAME) };
@@ -110,7 +110,7 @@ Deno.test("the record of a discarded log, or of another cluster, does not count"
   assertEquals((await openStore(PATH, options)).lastApplied, null);
 });
 
-Deno.test("a directory that is made from a backup records the state of the backup", async () => {
+Deno.test("createDataDirectory records the backup's last index as lastApplied", async () => {
   const vfs = new MemoryVfs();
   const point = pointOf(40, 2);
   await createDataDirectory(PATH, { identity: IDENTITY, point, slices: [Uint8Array.of(1)], vfs });

@@ -57,7 +57,7 @@ function read(bytes: Uint8Array, sliceBytes = 100) {
   return { summary: reader.finish(), state: joined(parts) };
 }
 
-Deno.test("a backup reads as it was written, in pieces of any size", () => {
+Deno.test("a backup round-trips through BackupReader in chunks of any size", () => {
   for (const sliceBytes of [1, 2, 7, 64, 5_000]) {
     const { summary, state } = read(WHOLE, sliceBytes);
     assertEquals(summary.header, HEADER);
@@ -68,7 +68,7 @@ Deno.test("a backup reads as it was written, in pieces of any size", () => {
   assertEquals(read(joined(encodeBackup(HEADER, []))).state, new Uint8Array());
 });
 
-Deno.test("a truncated backup is refused, and so is one with more bytes after it", () => {
+Deno.test("BackupReader rejects a truncated backup and a backup with trailing bytes", () => {
   for (let size = 0; size < WHOLE.length; size++) {
     assertThrows(() => read(WHOLE.subarray(0, size)), BackupDamagedError);
   }
@@ -87,7 +87,7 @@ Deno.test("a backup with any bit changed is refused", () => {
   }
 });
 
-Deno.test("a file of another kind is refused by its first bytes, and a later format by its number", () => {
+Deno.test("BackupReader rejects a file with the wrong magic bytes or a newer format version", () => {
   assertThrows(
     () => read(new TextEncoder().encode('{"key": "a"}\n')),
     BackupDamagedError,
@@ -97,7 +97,7 @@ Deno.test("a file of another kind is refused by its first bytes, and a later for
   assertThrows(() => read(newer), UnsupportedFormatError, "Its format is 9");
 });
 
-Deno.test("a created directory opens as its member, with the state and an empty log", async () => {
+Deno.test("createDataDirectory writes a directory that opens with the given snapshot and an empty log", async () => {
   const planted = await Promise.all(["n1", "n3"].map(async (id) => {
     const vfs = new MemoryVfs();
     const identity = { clusterId: "new", nodeId: id as NodeId };
@@ -125,7 +125,7 @@ Deno.test("a created directory opens as its member, with the state and an empty 
   assertEquals(planted[0], planted[1]);
 });
 
-Deno.test("no directory is created where files are, nor where another process has the lock", async () => {
+Deno.test("createDataDirectory rejects a directory that is locked or not empty", async () => {
   const identity = { clusterId: "new", nodeId: "n1" as NodeId };
   const vfs = new MemoryVfs();
   const planting = { identity, point: POINT, slices: slicesOf(STATE), vfs };
@@ -141,7 +141,7 @@ Deno.test("no directory is created where files are, nor where another process ha
   assertEquals(vfs.fileNames("d"), before);
 });
 
-Deno.test("an interrupted creation leaves nothing that opens as a new member", async () => {
+Deno.test("a crash in createDataDirectory never leaves a directory that opens while ignoring its snapshot file", async () => {
   const identity = { clusterId: "new", nodeId: "n1" as NodeId };
   for (let crashAt = 1; crashAt < 40; crashAt++) {
     const vfs = new MemoryVfs();
@@ -165,7 +165,7 @@ Deno.test("an interrupted creation leaves nothing that opens as a new member", a
   throw new Error("It never came to an end");
 });
 
-Deno.test("a source that fails leaves the directory empty", async () => {
+Deno.test("createDataDirectory can be retried in the same directory after its snapshot source throws", async () => {
   const vfs = new MemoryVfs();
   const identity = { clusterId: "new", nodeId: "n1" as NodeId };
   function* broken(): Generator<Uint8Array> {

@@ -26,13 +26,13 @@ function lost(
   return corruptEntriesIn(gap, around)?.map(({ index, term }) => [index, term] as const) ?? null;
 }
 
-Deno.test("corrupt entries between two of one term have that term", () => {
+Deno.test("corruptEntriesIn gives corrupt entries between two entries of the same term that term", () => {
   assertEquals(lost([3, 2], [5, 2]), [[4, 2], [5, 2]]);
   assertEquals(lost([3, 2], [4, 2], { isContiguous: true }), [[4, 2]]);
   assertEquals(lost([3, 2], [3, 2]), []);
 });
 
-Deno.test("one entry of another term is known if nothing can have been replaced", () => {
+Deno.test("corruptEntriesIn identifies one corrupt entry at a term change only if no entry can have been overwritten", () => {
   assertEquals(lost([3, 2], [4, 5], { isContiguous: true }), [[4, 5]]);
   assertEquals(lost([3, 2], [4, 5], { entryFrames: 1 }), [[4, 5]]);
   // A new leader may have replaced entry 3 as well.
@@ -40,17 +40,17 @@ Deno.test("one entry of another term is known if nothing can have been replaced"
   assertEquals(lost([3, 2], [4, 5], { entryFrames: 2 }), null);
 });
 
-Deno.test("where the term changes among several entries, nobody knows where", () => {
+Deno.test("corruptEntriesIn returns null when the term changes somewhere among several corrupt entries", () => {
   assertEquals(lost([3, 2], [5, 4], { isContiguous: true }), null);
   assertEquals(lost([3, 2], [5, 4], { entryFrames: 2 }), null);
 });
 
-Deno.test("a single corrupt entry that replaces the last one is identified", () => {
+Deno.test("corruptEntriesIn identifies a single corrupt entry that overwrites the last entry", () => {
   assertEquals(lost([3, 2], [3, 4], { entryFrames: 1 }), [[3, 4]]);
   assertEquals(lost([3, 2], [3, 4]), null);
   assertEquals(lost([3, 2], [3, 4], { entryFrames: 2 }), null);
 });
 
-Deno.test("corrupt entries that a later batch replaced do not matter", () => {
+Deno.test("corruptEntriesIn ignores corrupt entries that a later batch overwrote", () => {
   assertEquals(lost([7, 2], [5, 1]), []);
 });

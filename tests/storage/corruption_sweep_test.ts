@@ -27,12 +27,13 @@ const DAMAGE: Readonly<Record<string, (bytes: Uint8Array, at: number) => Uint8Ar
   "a flipped bit": (bytes, at) => with1(bytes, at, bytes[at]! ^ (1 << (at % 8))),
   "a byte 0x00": (bytes, at) => with1(bytes, at, 0x00),
   "a byte 0xff": (bytes, at) => with1(bytes, at, 0xff),
-  "an end": (bytes, at) => bytes.slice(0, at),
-  "a blank block": (bytes, at) => bytes.slice().fill(0, at, at + BLOCK_BYTES),
-  "a block twice": (bytes, at) => joined(bytes.subarray(0, at + BLOCK_BYTES), bytes.subarray(at)),
-  "a stale block": (bytes, at) =>
+  "a truncation": (bytes, at) => bytes.slice(0, at),
+  "a zeroed block": (bytes, at) => bytes.slice().fill(0, at, at + BLOCK_BYTES),
+  "a duplicated block": (bytes, at) =>
+    joined(bytes.subarray(0, at + BLOCK_BYTES), bytes.subarray(at)),
+  "a block overwritten by the previous block": (bytes, at) =>
     bytes.slice().copyWithin(at, Math.max(0, at - BLOCK_BYTES), Math.max(0, at)),
-  "two blocks swapped": (bytes, at) =>
+  "a swap of two blocks": (bytes, at) =>
     joined(
       bytes.subarray(0, at),
       bytes.subarray(at + BLOCK_BYTES, at + 2 * BLOCK_BYTES),
@@ -42,34 +43,38 @@ const DAMAGE: Readonly<Record<string, (bytes: Uint8Array, at: number) => Uint8Ar
 };
 
 for (const [what, damage] of Object.entries(DAMAGE)) {
-  Deno.test(`[system] ${what}, anywhere, is found or harmless`, slow, async () => {
-    const isOneByte = what.startsWith("a byte") || what.startsWith("a flipped");
-    let refused = 0;
-    let repaired = 0;
-    for (const { name, bytes } of WHOLE.files) {
-      for (let at = 0; at < bytes.length; at++) {
-        const damaged = damage(bytes, at);
-        if (isEqual(damaged, bytes)) continue;
-        const vfs = diskWith(name, damaged);
-        const recovered = await tryOpen(vfs);
-        // A damaged snapshot is not refused, because the log reaches back to the older one. A whole
-        // block may look like one of a later release.
-        const mayRefuse = name.startsWith("wal") || (!isOneByte && isOfLaterRelease(damaged));
-        assert(recovered !== null || mayRefuse, `${what} in ${name} at ${at}: refused`);
-        const where = `${what} in ${name} at ${at}`;
-        if (recovered === null) refused++;
-        else if (recovered.entries.some(isCorrupt)) {
-          await repair(vfs, recovered, where);
-          repaired++;
-        } else check(recovered, name, { bytes: damaged, where });
+  Deno.test(
+    `[system] ${what}, anywhere in any data file, is detected on open or harmless`,
+    slow,
+    async () => {
+      const isOneByte = what.startsWith("a byte") || what.startsWith("a flipped");
+      let refused = 0;
+      let repaired = 0;
+      for (const { name, bytes } of WHOLE.files) {
+        for (let at = 0; at < bytes.length; at++) {
+          const damaged = damage(bytes, at);
+          if (isEqual(damaged, bytes)) continue;
+          const vfs = diskWith(name, damaged);
+          const recovered = await tryOpen(vfs);
+          // A damaged snapshot is not refused, because the log reaches back to the older one. A whole
+          // block may look like one of a later release.
+          const mayRefuse = name.startsWith("wal") || (!isOneByte && isOfLaterRelease(damaged));
+          assert(recovered !== null || mayRefuse, `${what} in ${name} at ${at}: refused`);
+          const where = `${what} in ${name} at ${at}`;
+          if (recovered === null) refused++;
+          else if (recovered.entries.some(isCorrupt)) {
+            await repair(vfs, recovered, where);
+            repaired++;
+          } else check(recovered, name, { bytes: damaged, where });
+        }
       }
-    }
-    // One damaged byte nearly always belongs to an entry that its neighbours identify.
-    assert(refused > 100 && (!isOneByte || repaired > 800), `${refused}, ${repaired} repaired`);
-  });
+      // One damaged byte nearly always belongs to an entry that its neighbours identify.
+      assert(refused > 100 && (!isOneByte || repaired > 800), `${refused}, ${repaired} repaired`);
+    },
+  );
 }
 
-Deno.test("a lost segment is found, unless the snapshots cover all that was in it", async () => {
+Deno.test("a missing log segment is detected, unless snapshots cover all its entries", async () => {
   const segments = WHOLE.files.filter(({ name }) => name.startsWith("wal"));
   assert(segments.length > 2);
   for (const [place, { name }] of segments.entries()) {
@@ -79,13 +84,13 @@ Deno.test("a lost segment is found, unless the snapshots cover all that was in i
   }
 });
 
-Deno.test("the log replaces a lost snapshot", async () => {
+Deno.test("the full state is recovered when any one snapshot file is missing", async () => {
   for (const { name } of WHOLE.files.filter(({ name }) => name.startsWith("snapshot"))) {
     assert(isAll((await tryOpen(diskWith(name, null)))!, WHOLE), name);
   }
 });
 
-Deno.test("a file from any earlier time is found, harmless, or a last segment's own past", async () => {
+Deno.test("a file reverted to an older copy is detected or harmless, or only rolls back the last segment", async () => {
   for (const { files } of HISTORY) {
     for (const { name, bytes } of files) {
       const recovered = await tryOpen(diskWith(name, bytes));
@@ -94,7 +99,7 @@ Deno.test("a file from any earlier time is found, harmless, or a last segment's 
   }
 });
 
-Deno.test("a file under the name of another of its kind is found or harmless", async () => {
+Deno.test("a segment or snapshot file overwritten with another one is detected or harmless", async () => {
   for (const { name, bytes } of WHOLE.files) {
     for (const other of WHOLE.files) {
       if (other.name === name || other.name.slice(0, 3) !== name.slice(0, 3)) continue;
@@ -106,7 +111,7 @@ Deno.test("a file under the name of another of its kind is found or harmless", a
   }
 });
 
-Deno.test("a file of another node or cluster is found in whatever place", async () => {
+Deno.test("any file swapped for another node's or cluster's fails with IdentityMismatchError", async () => {
   for (const owner of [{ clusterId: "cluster-2" }, { nodeId: "n2" as NodeId }]) {
     const { files } = (await liveAs({ ...IDENTITY, ...owner })).at(-1)!;
     assertEquals(files.map(({ name }) => name), WHOLE.files.map(({ name }) => name));

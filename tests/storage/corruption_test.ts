@@ -42,7 +42,7 @@ Deno.test("snapshots without a log are refused", async () => {
   await assertRejects(() => openOn(vfs), CorruptLogError, "It holds snapshots but no log");
 });
 
-Deno.test("a damaged newest snapshot gives way to the older, and is put aside", async () => {
+Deno.test("a corrupt newest snapshot is renamed to .damaged and recovery falls back to the older one", async () => {
   const newest = WHOLE.files.findLast(({ name }) => name.startsWith("snapshot"))!;
   const flipped = newest.bytes.slice();
   flipped[flipped.length - 1]! ^= 1;
@@ -54,7 +54,7 @@ Deno.test("a damaged newest snapshot gives way to the older, and is put aside", 
   assertEquals((await recover(vfs)).snapshot?.last.index, 7, "and the next start finds the same");
 });
 
-Deno.test("without a sound snapshot for a compacted log the node keeps log and vote, and waits for a snapshot", async () => {
+Deno.test("if all snapshots of a compacted log are corrupt, the store keeps log and vote and accepts a new snapshot", async () => {
   const vfs = await compactedDisk();
   const before = await recover(vfs);
   for (const name of vfs.fileNames(PATH).filter((name) => name.startsWith("snapshot"))) {
@@ -75,7 +75,7 @@ Deno.test("without a sound snapshot for a compacted log the node keeps log and v
   assertEquals(await recover(vfs), { ...before, snapshot: meta });
 });
 
-Deno.test("a snapshot older than the log's beginning is no state of this log, and stays where it is", async () => {
+Deno.test("a snapshot older than the start of the log is ignored but not deleted", async () => {
   const vfs = await compactedDisk();
   const names = vfs.fileNames(PATH).filter((name) => name.startsWith("snapshot"));
   for (const name of names) vfs.removeFile(PATH, name);
@@ -89,7 +89,7 @@ Deno.test("a snapshot older than the log's beginning is no state of this log, an
   assert(vfs.fileNames(PATH).includes(name!));
 });
 
-Deno.test("a damaged entry in the last segment is named, and repaired by a batch that moves nothing else", async () => {
+Deno.test("a corrupt entry in the last segment is reported as lost, and a repair batch restores only that entry", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs, 100_000);
   const steps = [1, 2, 3, 4].map((n) => append(entriesOf(1, { first: n * 3 - 2, last: n * 3 })));
@@ -116,7 +116,7 @@ Deno.test("a damaged entry in the last segment is named, and repaired by a batch
 });
 
 Deno.test(
-  "a power cut at any operation of a repair leaves the entry lost or repaired, and nothing else touched",
+  "a power cut at any step of a repair leaves the entry corrupt or repaired, and other entries intact",
   heavy,
   async () => {
     const outcomes = new Set<string>();
@@ -161,7 +161,7 @@ Deno.test(
   },
 );
 
-Deno.test("what was never stored cannot be repaired", async () => {
+Deno.test("append rejects a repair of an entry whose index and term are not in the log", async () => {
   const store = await openOn(new MemoryVfs());
   await store.append(batchOf(entriesOf(1, { first: 1, last: 3 })));
   for (const entry of [entryOf(3, 2), entryOf(4, 1)]) {
@@ -176,7 +176,7 @@ Deno.test("what was never stored cannot be repaired", async () => {
   }
 });
 
-Deno.test("an entry that was replaced after its repair stays replaced", async () => {
+Deno.test("an entry that is overwritten after its repair stays overwritten after reopening", async () => {
   const vfs = diskWith("", null);
   const placeIn = ({ bytes }: { readonly bytes: Uint8Array }) =>
     new TextDecoder("latin1").decode(bytes).indexOf("entry 28 of term 3");
@@ -193,7 +193,7 @@ Deno.test("an entry that was replaced after its repair stays replaced", async ()
   assertEquals(entries.find(({ index }) => index === 28), entryOf(28, 9));
 });
 
-Deno.test("a snapshot that the log should reach but does not is refused", async () => {
+Deno.test("opening fails with CorruptLogError if the log ends before the node's own snapshot", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs, 100_000);
   await append(entriesOf(1, { first: 1, last: 3 })).run(store);
@@ -206,7 +206,7 @@ Deno.test("a snapshot that the log should reach but does not is refused", async 
   await assertRejects(() => openOn(vfs), CorruptLogError, "The log has lost entries");
 });
 
-Deno.test("files of another node, another cluster or a later release are named as such", async () => {
+Deno.test("files of another node or cluster throw IdentityMismatchError, and a newer format UnsupportedFormatError", async () => {
   for (const [clusterId, nodeId] of [["cluster-1", "n2"], ["cluster-2", "n1"]] as const) {
     const other = { clusterId, nodeId: nodeId as NodeId };
     const vfs = diskWith("", null);
@@ -218,13 +218,13 @@ Deno.test("files of another node, another cluster or a later release are named a
   }
 });
 
-Deno.test("a header with flipped bits in its version and its fields is damaged, not newer", async () => {
+Deno.test("a header with bit flips in its version and fields is reported as corrupt, not as a newer format", async () => {
   const { name, bytes } = WHOLE.files.findLast(({ name }) => name.startsWith("wal"))!;
   const damaged = bytes.map((byte, at) => at === 9 || at === 20 ? byte ^ 0x80 : byte);
   await assertRejects(() => openOn(diskWith(name, damaged)), CorruptLogError, "No format has");
 });
 
-Deno.test("a refusal names file, offset and reason, and whether the node must be replaced", async () => {
+Deno.test("a corrupt header in the last segment throws LostLogError with file, offset and reason", async () => {
   const last = WHOLE.files.findLast(({ name }) => name.startsWith("wal"))!;
   const damaged = last.bytes.slice();
   damaged[20]! ^= 1;

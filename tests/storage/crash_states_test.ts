@@ -7,13 +7,19 @@ const asked = parseArgs(Deno.args, { string: ["states", "seed"] });
 const statesMin = Number(asked.states ?? 20_000);
 const seed = Number(asked.seed ?? 1);
 
-Deno.test("[system] every disk that a crash may leave is recovered as promised", slow, async () => {
-  const startMs = performance.now();
-  const { workloads, states, statesOfRecoveries } = await explore({ seed, statesMin });
-  const seconds = (performance.now() - startMs) / 1_000;
-  if (asked.states === undefined) return;
-  console.log(
-    `${states} disks of ${workloads} workloads recovered as promised in ${seconds.toFixed(0)} s, ` +
-      `${statesOfRecoveries} of them after a crash in a recovery`,
-  );
-});
+Deno.test(
+  "[system] the store recovers correctly from every explored post-crash disk state",
+  slow,
+  async () => {
+    const startMs = performance.now();
+    const { workloads, states, statesOfRecoveries } = await explore({ seed, statesMin });
+    const seconds = (performance.now() - startMs) / 1_000;
+    if (asked.states === undefined) return;
+    console.log(
+      `${states} disks of ${workloads} workloads recovered as promised in ${
+        seconds.toFixed(0)
+      } s, ` +
+        `${statesOfRecoveries} of them after a crash in a recovery`,
+    );
+  },
+);

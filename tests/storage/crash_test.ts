@@ -34,7 +34,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] after a power cut at any operation of a recovery the next one has the same result",
+  "[system] a second power cut at any step of crash recovery still loses no acknowledged write",
   slow,
   async () => {
     for (let operation = 0; operation < OPERATIONS; operation++) {
@@ -51,7 +51,7 @@ Deno.test(
   },
 );
 
-Deno.test("what a store recovered after kill -9 survives a power cut right afterwards", async () => {
+Deno.test("the state recovered after kill -9 survives a power cut right afterwards", async () => {
   for (let operation = 0; operation < OPERATIONS; operation++) {
     const cut = await runUntil(operation);
     cut.vfs.kill();
@@ -62,7 +62,7 @@ Deno.test("what a store recovered after kill -9 survives a power cut right after
   }
 });
 
-Deno.test("a recovered store takes the next batch and keeps it", heavy, async () => {
+Deno.test("a store recovered after a power cut durably appends the next batch", heavy, async () => {
   for (let operation = 0; operation < OPERATIONS; operation++) {
     const cut = await runUntil(operation);
     cut.vfs.crash(pcg32(operation));
@@ -79,7 +79,7 @@ Deno.test("a recovered store takes the next batch and keeps it", heavy, async ()
 });
 
 Deno.test(
-  "a recovered directory holds nothing but whole segments and named snapshots",
+  "after crash recovery the directory holds only intact segments and completed snapshots",
   heavy,
   async () => {
     for (let operation = 0; operation < OPERATIONS; operation++) {

@@ -42,7 +42,7 @@ Deno.test(
   },
 );
 
-Deno.test("a full quota refuses even a truncation, and the store continues when there is space", async () => {
+Deno.test("appends fail on an exhausted quota that also blocks truncation, and succeed once there is space", async () => {
   for (const endsBefore of [false, true]) {
     const vfs = new MemoryVfs();
     vfs.isQuota = true;
@@ -65,7 +65,7 @@ Deno.test("a full quota refuses even a truncation, and the store continues when 
   }
 });
 
-Deno.test("what a full disk took of a batch does not come back behind the seal that takes its place", async () => {
+Deno.test("a batch partly written to a full disk leaves no corrupt bytes after the segment is sealed and power fails", async () => {
   for (let seed = 1; seed <= 60; seed++) {
     const vfs = new MemoryVfs();
     const store = await openOn(vfs, 4_000);
@@ -93,7 +93,7 @@ Deno.test("what a full disk took of a batch does not come back behind the seal t
   }
 });
 
-Deno.test("a disk that fills up while nothing can be freed refuses each batch and loses none before", async () => {
+Deno.test("a disk that stays full rejects each append with StorageFullError and loses no earlier entry", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs);
   await store.append(batchOf([entryOf(1, 1)], hardStateOf(1, "n1")));
@@ -108,7 +108,7 @@ Deno.test("a disk that fills up while nothing can be freed refuses each batch an
 });
 
 Deno.test(
-  "a disk that is full at any step of a rotation leaves a log that opens",
+  "a disk that fills up at any step of a segment rotation leaves a log that reopens intact",
   heavy,
   async () => {
     for (let room = 0; room < 400; room++) {
@@ -133,7 +133,7 @@ Deno.test(
   },
 );
 
-Deno.test("a full disk on which a segment is yet to be sealed is started from, and sealed when it has room", async () => {
+Deno.test("a store with an unsealed old segment opens on a full disk, and seals the segment once there is space", async () => {
   for (let room = 0; room < SEAL_BYTES; room++) {
     const vfs = await diskWithoutSeal();
     // A start truncates the preallocated zeros, and other files take that space.
@@ -151,7 +151,7 @@ Deno.test("a full disk on which a segment is yet to be sealed is started from, a
   }
 });
 
-Deno.test("after the first failed operation every call is refused, and no sync is tried again", async () => {
+Deno.test("after an I/O error every call throws StoreFailedError and no disk operation is retried", async () => {
   for (const kind of ["write", "sync", "rename", "sync_directory", "create"] as const) {
     const vfs = new MemoryVfs();
     const store = await openOn(vfs);
@@ -180,7 +180,7 @@ Deno.test("after the first failed operation every call is refused, and no sync i
   }
 });
 
-Deno.test("a failed sync of a snapshot ends the store too", async () => {
+Deno.test("a failed fsync of a snapshot makes later appends fail with StoreFailedError", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs);
   await store.append(batchOf(entriesOf(1, { first: 1, last: 9 })));
@@ -196,7 +196,7 @@ Deno.test("a failed sync of a snapshot ends the store too", async () => {
   assertEquals(reopened.recovered.entries.length, 9);
 });
 
-Deno.test("an installation that finds no room for the new log leaves the old one in force", async () => {
+Deno.test("a snapshot install that runs out of space for the new log keeps the old log", async () => {
   for (const previous of [WORKLOAD.slice(0, 6), WORKLOAD.slice(0, 12)]) {
     const vfs = new MemoryVfs();
     const store = await openOn(vfs);
@@ -221,7 +221,7 @@ Deno.test("an installation that finds no room for the new log leaves the old one
   }
 });
 
-Deno.test("a failed start releases the lock", async () => {
+Deno.test("a failed openStore releases the directory lock", async () => {
   const vfs = new MemoryVfs();
   vfs.beforeOperation = () => {
     throw new Error("Input/output error");

@@ -13,7 +13,7 @@ const MAIN = fileURLToPath(new URL("../../cli/main.ts", import.meta.url));
 const STRACE = await facility(useStrace);
 
 Deno.test(
-  "[system] a node whose disk fails to sync says so in one line and ends, and keeps what it acknowledged",
+  "[system] a node whose fsync fails prints one error line, exits with 1 and keeps all acknowledged writes",
   needs(STRACE),
   async () => {
     const dataDir = await Deno.makeTempDir();

@@ -5,7 +5,7 @@ import { openOn, PATH } from "./workload.ts";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { batchOf, entryOf, hardStateOf, pointOf } from "../../storage/testing/fixtures.ts";
 
-Deno.test("a segment of version 1 has these bytes", async () => {
+Deno.test("a log segment in format version 1 matches the golden bytes", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs, SEGMENT_BYTES_MAX);
   await store.append(batchOf([{ ...entryOf(1, 1), payload: Uint8Array.of(7) }], hardStateOf(1)));
@@ -15,7 +15,7 @@ Deno.test("a segment of version 1 has these bytes", async () => {
   assertEquals(bytes.subarray(WRITTEN_BYTES), new Uint8Array(SEGMENT_BYTES_MAX / 8));
 });
 
-Deno.test("a snapshot of version 1 has these bytes", async () => {
+Deno.test("a snapshot file in format version 1 matches the golden bytes", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs);
   await store.append(batchOf([entryOf(1, 1)]));

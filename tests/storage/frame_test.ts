@@ -9,7 +9,7 @@ import {
 
 const LINK: ChainLink = { salt: 0x1234_5678, checksum: 0xffff_ffff };
 
-Deno.test("frames read back one after the other", () => {
+Deno.test("consecutive frames round-trip through FrameWriter and readFrame", () => {
   const bytes = framesOf(LINK, [[1, "first"], [2, ""], [3, "third"]]);
   const read: [number, string][] = [];
   let offsetBytes = 0;
@@ -24,20 +24,20 @@ Deno.test("frames read back one after the other", () => {
   assertEquals(read, [[1, "first"], [2, ""], [3, "third"]]);
 });
 
-Deno.test("a frame holds good only after the one it was written after, and in its own segment", () => {
+Deno.test("readFrame rejects a frame with a different preceding checksum or segment salt", () => {
   const bytes = framesOf(LINK, [[1, "first"]]);
   for (const other of [{ ...LINK, checksum: 1 }, { ...LINK, salt: 1 }]) {
     assertEquals(readFrame(bytes, { offsetBytes: 0, link: other }), "Checksum does not match");
   }
 });
 
-Deno.test("zeros are no frame after any checksum", () => {
+Deno.test("readFrame rejects all-zero bytes, whatever the preceding checksum", () => {
   for (const link of [LINK, { salt: 0, checksum: 0 }]) {
     assertEquals(readFrame(new Uint8Array(64), { offsetBytes: 0, link }), "Record has no type");
   }
 });
 
-Deno.test("a length beyond the bound or the end is refused before anything is made of it", () => {
+Deno.test("readFrame rejects a length above the maximum or past the end of the buffer", () => {
   const bytes = framesOf(LINK, [[1, "first"]]);
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   view.setUint32(4, 0xffff_fff0, true);
@@ -49,7 +49,7 @@ Deno.test("a length beyond the bound or the end is refused before anything is ma
   assertEquals(readFrame(bytes, { offsetBytes: 0, link: LINK }), "Record is truncated");
 });
 
-Deno.test("a body that no reader accepts is not written", () => {
+Deno.test("FrameWriter throws RangeError for a body above the maximum size", () => {
   const frames = new FrameWriter();
   frames.reset(LINK);
   frames.begin(1);

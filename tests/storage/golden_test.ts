@@ -17,7 +17,7 @@ import {
 const IDENTITY = { clusterId: "golden", nodeId: "n1" as NodeId };
 const PATH = "data";
 
-Deno.test("version 1: a log of several segments with replaced entries and two snapshots", async () => {
+Deno.test("opens a format 1 directory with several segments, overwritten entries and two snapshots", async () => {
   const vfs = await copyOf("v1/whole");
   const store = await openStore(PATH, { ...IDENTITY, vfs });
   const { hardState, snapshot, base, entries } = store.recovered;
@@ -36,7 +36,7 @@ Deno.test("version 1: a log of several segments with replaced entries and two sn
   await takesOneMore(store, { vfs, entry: entryOf(24, 3) });
 });
 
-Deno.test("version 1: a log that a received snapshot replaced", async () => {
+Deno.test("opens a format 1 directory whose log was replaced by an installed snapshot", async () => {
   const vfs = await copyOf("v1/installed");
   const store = await openStore(PATH, { ...IDENTITY, vfs });
   const { hardState, snapshot, base, entries } = store.recovered;
@@ -48,7 +48,7 @@ Deno.test("version 1: a log that a received snapshot replaced", async () => {
   await takesOneMore(store, { vfs, entry: entryOf(44, 3) });
 });
 
-Deno.test("version 1: a crash that left a torn batch, half a segment and half a snapshot", async () => {
+Deno.test("opens a format 1 directory with a torn batch, a partial segment and a partial snapshot from a crash", async () => {
   const vfs = await copyOf("v1/crashed");
   const store = await openStore(PATH, { ...IDENTITY, vfs });
   const { hardState, snapshot, entries } = store.recovered;
@@ -58,7 +58,7 @@ Deno.test("version 1: a crash that left a torn batch, half a segment and half a 
   await takesOneMore(store, { vfs, entry: entryOf(13, 1) });
 });
 
-Deno.test("version 1: segments written ahead, and a bit that rotted in blank room behind a seal", async () => {
+Deno.test("opens a format 1 directory with preallocated segments and a flipped bit in the unused space of a sealed one", async () => {
   const vfs = await copyOf("v1/ahead");
   const blankBytes = (name: string) =>
     vfs.readFile(PATH, name).length - vfs.writtenBytes(PATH, name);

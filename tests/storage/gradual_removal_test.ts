@@ -18,7 +18,7 @@ async function withFile({ path }: TemporaryDirectory, name: string): Promise<Dir
 }
 
 Deno.test(
-  "a file that is removed gradually shrinks after it has lost its name",
+  "gradual removal unlinks a file and then truncates it",
   unlessWindows("unlink"),
   async () => {
     using files = new TemporaryDirectory();
@@ -30,7 +30,7 @@ Deno.test(
   },
 );
 
-Deno.test("a hard link to such a file stays whole", async () => {
+Deno.test("gradual removal does not truncate a file that has another hard link", async () => {
   using files = new TemporaryDirectory();
   const directory = await withFile(files, "large");
   await Deno.link(`${files.path}/large`, `${files.path}/copy`);
@@ -38,7 +38,7 @@ Deno.test("a hard link to such a file stays whole", async () => {
   assertEquals((await Deno.stat(`${files.path}/copy`)).size, SIZE_BYTES);
 });
 
-Deno.test("a snapshot that is removed while a chunk of it is read is gone, not corrupt", async () => {
+Deno.test("reading a chunk of a snapshot that is removed concurrently returns null, not a corruption error", async () => {
   using files = new TemporaryDirectory();
   const [older, newer] = [snapshot([1, 1], SIZE_BYTES), snapshot([2, 1])];
   const directory = await withFile(files, snapshotName(older.last.index));
@@ -59,7 +59,7 @@ Deno.test("a snapshot that is removed while a chunk of it is read is gone, not c
 });
 
 Deno.test(
-  "a saved snapshot frees the oldest one gradually, and an installed one at once",
+  "saveSnapshot removes the oldest snapshot gradually, and installSnapshot removes it at once",
   unlessWindows("unlink"),
   async () => {
     using files = new TemporaryDirectory();

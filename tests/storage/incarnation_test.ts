@@ -17,7 +17,7 @@ async function directory(): Promise<MemoryVfs> {
   return vfs;
 }
 
-Deno.test("a directory gets its incarnation once and keeps it after a crash", async () => {
+Deno.test("openIncarnation creates a random directory id once and returns the same id after a crash", async () => {
   const vfs = await directory();
   const incarnation = await openIncarnation(PATH, { vfs });
   assertMatch(incarnation, /^[\da-f]{32}$/);
@@ -25,12 +25,12 @@ Deno.test("a directory gets its incarnation once and keeps it after a crash", as
   assertEquals(await openIncarnation(PATH, { vfs }), incarnation);
 });
 
-Deno.test("a directory that was lost and made again has another incarnation", async () => {
+Deno.test("a recreated data directory gets a different incarnation id", async () => {
   const lives = [await directory(), await directory()].map((vfs) => openIncarnation(PATH, { vfs }));
   assertNotEquals(await lives[0], await lives[1]);
 });
 
-Deno.test("a store opens beside its incarnation", async () => {
+Deno.test("openStore accepts a directory that contains an incarnation file", async () => {
   const vfs = await directory();
   await openIncarnation(PATH, { vfs });
   vfs.crash();
@@ -38,7 +38,7 @@ Deno.test("a store opens beside its incarnation", async () => {
   assertEquals(store.recovered.entries, []);
 });
 
-Deno.test("a damaged incarnation is refused, not replaced", async () => {
+Deno.test("a malformed incarnation file throws CorruptLogError instead of being replaced", async () => {
   for (const text of ["", "\n", "0".repeat(31), `${"0".repeat(33)}\n`, `${"g".repeat(32)}\n`]) {
     const vfs = await directory();
     vfs.writeFile(PATH, { name: "incarnation", bytes: new TextEncoder().encode(text) });
@@ -46,20 +46,20 @@ Deno.test("a damaged incarnation is refused, not replaced", async () => {
   }
 });
 
-Deno.test("a crash while it was drawn leaves none, and another is drawn", async () => {
+Deno.test("openIncarnation creates a new id if a crash left only a partial temporary file", async () => {
   const vfs = await directory();
   vfs.writeFile(PATH, { name: "incarnation.new", bytes: new TextEncoder().encode("0123") });
   assertMatch(await openIncarnation(PATH, { vfs }), /^[\da-f]{32}$/);
 });
 
-Deno.test("a directory whose log was removed is not taken for a new one", async () => {
+Deno.test("readIdentity rejects a directory that has an incarnation file but no log", async () => {
   const vfs = new MemoryVfs();
   assertEquals(await readIdentity(PATH, { vfs }), null);
   vfs.writeFile(PATH, { name: "incarnation", bytes: new TextEncoder().encode("0".repeat(32)) });
   await assertRejects(() => readIdentity(PATH, { vfs }), CorruptLogError, "but no log");
 });
 
-Deno.test("without a directory there is no incarnation", async () => {
+Deno.test("openIncarnation throws DirectoryUnusableError for a missing directory", async () => {
   await assertRejects(
     () => openIncarnation("none", { vfs: new MemoryVfs() }),
     DirectoryUnusableError,

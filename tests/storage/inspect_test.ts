@@ -23,7 +23,7 @@ async function dumpOf(vfs: MemoryVfs): Promise<DumpItem[]> {
   return await Array.fromAsync(dumpDirectory(PATH, { vfs }));
 }
 
-Deno.test("a sound directory is sound, and opens as the report says", async () => {
+Deno.test("inspectDirectory reports an intact directory as undamaged and predicts what openStore recovers", async () => {
   const vfs = diskWith("", null);
   const before = vfs.fileNames(PATH);
   const report = await inspectDirectory(PATH, { vfs });
@@ -47,7 +47,7 @@ Deno.test("a sound directory is sound, and opens as the report says", async () =
   });
 });
 
-Deno.test("a dump shows every entry and every batch once, in the order of the log", async () => {
+Deno.test("dumpDirectory yields every log entry once, in log order", async () => {
   const items = await dumpOf(diskWith("", null));
   const entries = items.flatMap((item) =>
     item.kind === "record" && item.record.kind === "entry" ? [item.record.entry] : []
@@ -64,7 +64,7 @@ Deno.test("a dump shows every entry and every batch once, in the order of the lo
   assert(items.every((item) => item.kind !== "record" || item.isWhole));
 });
 
-Deno.test("a torn tail is no damage, and its records do not count", async () => {
+Deno.test("inspectDirectory reports a torn tail as torn, not damaged, and the dump marks its records incomplete", async () => {
   const whole = contentOf(LAST_SEGMENT);
   const vfs = diskWith(LAST_SEGMENT, whole.subarray(0, whole.length - 5));
   const report = await inspectDirectory(PATH, { vfs });
@@ -75,7 +75,7 @@ Deno.test("a torn tail is no damage, and its records do not count", async () => 
   assert(torn.length > 0);
 });
 
-Deno.test("whatever bit flips in a segment before the last is damage, with its place", async () => {
+Deno.test("inspectDirectory reports a bit flip anywhere in an earlier segment, with its location", async () => {
   const { segments } = await inspectDirectory(PATH, { vfs: diskWith("", null) });
   // The seal after the last batch may be torn: the next segment proves that nothing is missing.
   const { endBytes } = segments[0]!.content!;
@@ -92,7 +92,7 @@ Deno.test("whatever bit flips in a segment before the last is damage, with its p
   }
 });
 
-Deno.test("a damaged snapshot is damage though an older one would do, and an older one as well", async () => {
+Deno.test("inspectDirectory reports damage in either snapshot although the directory would still open", async () => {
   for (const name of [OLDER, NEWER]) {
     const vfs = diskWith(name, flipped(name, contentOf(name).length - 1));
     const report = await inspectDirectory(PATH, { vfs });
@@ -116,7 +116,7 @@ Deno.test("a directory can be inspected while its node writes", async () => {
   await store.close();
 });
 
-Deno.test("rot in the blank room behind a seal takes nothing, and keeps no node from starting", async () => {
+Deno.test("a bit flip in the unused space of a sealed segment is reported as harmless and loses no entry", async () => {
   const { segments } = await inspectDirectory(PATH, { vfs: diskWith("", null) });
   let blank = 0;
   for (const { name, sizeBytes, content } of segments.slice(0, -1)) {
@@ -135,7 +135,7 @@ Deno.test("rot in the blank room behind a seal takes nothing, and keeps no node 
   assert(blank > 0, "there is such room");
 });
 
-Deno.test("blank room that a node fills while it is read shows no gap", async () => {
+Deno.test("inspection reports no damage when a node appends into preallocated space during the read", async () => {
   for (const look of [isSeenDamaged, isDumpedDamaged]) {
     const vfs = diskWith("", null);
     const store = await openStore(PATH, { ...IDENTITY, vfs });
@@ -190,7 +190,7 @@ function readingSlowly(disk: MemoryVfs, meanwhile: () => Promise<void>): Vfs {
 /** A seal and its commit. */
 const SEAL_BYTES = 48;
 
-Deno.test("files that a node creates and removes during an inspection are no damage", async () => {
+Deno.test("inspectDirectory reports no damage when the node rotates its log during the inspection", async () => {
   const vfs = diskWith("", null);
   const store = await openStore(PATH, { ...IDENTITY, vfs, segmentBytesMax: 700 });
   let index = 34;
@@ -212,7 +212,7 @@ Deno.test("files that a node creates and removes during an inspection are no dam
   assert(index > 70 - 12);
 });
 
-Deno.test("an empty directory would begin a log, and one that is not there is said to be missing", async () => {
+Deno.test("inspectDirectory reports an empty directory as empty and rejects a missing one", async () => {
   const vfs = new MemoryVfs();
   await assertRejects(
     () => inspectDirectory(PATH, { vfs }),
@@ -224,7 +224,7 @@ Deno.test("an empty directory would begin a log, and one that is not there is sa
   assertEquals(await dumpOf(vfs), []);
 });
 
-Deno.test("snapshots without a log are refused, as they are when the directory is opened", async () => {
+Deno.test("inspectDirectory reports a directory with snapshots but no log as damaged and unopenable", async () => {
   const vfs = new MemoryVfs();
   vfs.writeFile(PATH, { name: NEWER, bytes: contentOf(NEWER) });
   const { outlook, isDamaged } = await inspectDirectory(PATH, { vfs });
@@ -236,7 +236,7 @@ Deno.test("snapshots without a log are refused, as they are when the directory i
   );
 });
 
-Deno.test("an incarnation without a log is refused, and one with a log is no stranger", async () => {
+Deno.test("inspectDirectory reports an incarnation file without a log as damage, and accepts it beside a log", async () => {
   const bytes = new TextEncoder().encode(`${"0".repeat(32)}\n`);
   const vfs = new MemoryVfs();
   vfs.writeFile(PATH, { name: "incarnation", bytes });

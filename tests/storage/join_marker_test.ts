@@ -31,7 +31,7 @@ Deno.test("the directory of a node that started its cluster has no join marker",
   assertEquals(await readJoining(PATH, { vfs }), null);
 });
 
-Deno.test("a join marker without URLs is refused", async () => {
+Deno.test("readJoining throws CorruptLogError for an empty or malformed join marker", async () => {
   for (const text of ["", "\n", "http://n1.test", "n1\n", "http://n1.test\n\n"]) {
     const vfs = new MemoryVfs();
     await writeJoining(PATH, URLS, { vfs });

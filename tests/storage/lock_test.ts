@@ -9,7 +9,7 @@ const IDENTITY = { clusterId: "c1", nodeId: "n1" as NodeId };
 const CHILDREN = 600;
 
 Deno.test(
-  "[system] a directory that was closed can be opened at once, whatever the process starts meanwhile",
+  "[system] a released directory lock can be reacquired immediately while the process spawns children",
   needs("bash"),
   async () => {
     const directory = await Deno.makeTempDir();

@@ -6,7 +6,7 @@ import { MemoryVfs } from "@raftkv/storage/memory";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
-Deno.test("a power cut loses what was not synced and keeps what was", async () => {
+Deno.test("MemoryVfs.crash drops unsynced data and files, and keeps synced ones", async () => {
   const vfs = new MemoryVfs();
   const directory = await vfs.createDirectory("d");
   const file = await directory.create("f");
@@ -20,7 +20,7 @@ Deno.test("a power cut loses what was not synced and keeps what was", async () =
   assertEquals(text(vfs.readFile("d", "f")), "durable");
 });
 
-Deno.test("what a failed sync was to write is read, and no later sync keeps it unless it is cut off first", async () => {
+Deno.test("after a failed fsync the data stays readable, but later writes are durable only if it is truncated first", async () => {
   for (const isCut of [false, true]) {
     const vfs = new MemoryVfs();
     const directory = await vfs.createDirectory("d");
@@ -47,7 +47,7 @@ Deno.test("what a failed sync was to write is read, and no later sync keeps it u
   }
 });
 
-Deno.test("a synced file whose name was not synced is lost", async () => {
+Deno.test("a crash loses a synced file whose directory was not synced", async () => {
   const vfs = new MemoryVfs();
   const directory = await vfs.createDirectory("d");
   const file = await directory.create("f");
@@ -57,7 +57,7 @@ Deno.test("a synced file whose name was not synced is lost", async () => {
   assertEquals(vfs.fileNames("d"), []);
 });
 
-Deno.test("an un-synced rename is undone whole", async () => {
+Deno.test("a crash fully reverts an unsynced rename", async () => {
   const vfs = new MemoryVfs();
   const directory = await vfs.createDirectory("d");
   await directory.create("a");
@@ -67,7 +67,7 @@ Deno.test("an un-synced rename is undone whole", async () => {
   assertEquals(vfs.fileNames("d"), ["a"]);
 });
 
-Deno.test("chance keeps, loses and tears un-synced writes at sector ends", async () => {
+Deno.test("a randomized crash keeps or loses each sector of an unsynced write independently", async () => {
   const seen = new Set<string>();
   for (let seed = 0; seed < 200; seed++) {
     const vfs = new MemoryVfs();
@@ -112,7 +112,7 @@ Deno.test("a file is listed as unsynced until its creation, content and rename a
   assertEquals(vfs.unsyncedNames("d"), []);
 });
 
-Deno.test("files that were open at a crash fail afterwards", async () => {
+Deno.test("file and directory handles opened before a kill throw afterwards", async () => {
   const vfs = new MemoryVfs();
   const directory = await vfs.createDirectory("d");
   const file = await directory.create("f");
@@ -121,7 +121,7 @@ Deno.test("files that were open at a crash fail afterwards", async () => {
   await assertRejects(() => directory.list());
 });
 
-Deno.test("a full disk takes what fits", async () => {
+Deno.test("a write to a full disk stores the bytes that fit and throws NoSpaceError", async () => {
   const vfs = new MemoryVfs();
   const directory = await vfs.createDirectory("d");
   const file = await directory.create("f");
@@ -130,7 +130,7 @@ Deno.test("a full disk takes what fits", async () => {
   assertEquals(text(vfs.readFile("d", "f")), "abcd");
 });
 
-Deno.test("without POSIX renames, a file is replaced only after its last handle or its program has gone", async () => {
+Deno.test("without POSIX renames, renaming over a file fails until its handles are closed or the process is killed", async () => {
   const vfs = new MemoryVfs();
   vfs.replacesOpenFiles = false;
   const directory = await vfs.createDirectory("d");

@@ -32,7 +32,7 @@ import { unlessWindows } from "../support/windows.ts";
 
 const IDENTITY = { clusterId: "cluster-1", nodeId: "n1" as NodeId };
 
-Deno.test("a second opener of a directory is told that it is in use", async () => {
+Deno.test("openStore throws DirectoryInUseError while the directory is already open", async () => {
   await withDirectory(async (path) => {
     const store = await openStore(path, IDENTITY);
     await assertRejects(() => openStore(path, IDENTITY), DirectoryInUseError, path);
@@ -41,25 +41,29 @@ Deno.test("a second opener of a directory is told that it is in use", async () =
   });
 });
 
-Deno.test("files and directories are for their owner alone", unlessWindows("modes"), async () => {
-  await withDirectory(async (parent) => {
-    const path = `${parent}/a/b`;
-    const store = await openStore(path, IDENTITY);
-    await store.append(batchOf(entriesOf(1, { first: 1, last: 3 })));
-    await store.saveSnapshot(pointOf(2, 1), slicesOf(stateOf(2)));
-    for (const made of [`${parent}/a`, path]) {
-      assertEquals((await Deno.stat(made)).mode! & 0o777, 0o700, made);
-    }
-    const names = Array.from(Deno.readDirSync(path), ({ name }) => name);
-    assertEquals(names.length, 3);
-    for (const name of names) {
-      assertEquals((await Deno.stat(`${path}/${name}`)).mode! & 0o777, 0o600, name);
-    }
-    await store.close();
-  });
-});
+Deno.test(
+  "openStore creates directories with mode 0700 and files with mode 0600",
+  unlessWindows("modes"),
+  async () => {
+    await withDirectory(async (parent) => {
+      const path = `${parent}/a/b`;
+      const store = await openStore(path, IDENTITY);
+      await store.append(batchOf(entriesOf(1, { first: 1, last: 3 })));
+      await store.saveSnapshot(pointOf(2, 1), slicesOf(stateOf(2)));
+      for (const made of [`${parent}/a`, path]) {
+        assertEquals((await Deno.stat(made)).mode! & 0o777, 0o700, made);
+      }
+      const names = Array.from(Deno.readDirSync(path), ({ name }) => name);
+      assertEquals(names.length, 3);
+      for (const name of names) {
+        assertEquals((await Deno.stat(`${path}/${name}`)).mode! & 0o777, 0o600, name);
+      }
+      await store.close();
+    });
+  },
+);
 
-Deno.test("a path that is no directory, or lies in none, is refused by name", async () => {
+Deno.test("openStore throws DirectoryUnusableError with the path if it is a file or lies under a file", async () => {
   await withDirectory(async (parent) => {
     await Deno.writeTextFile(`${parent}/file`, "");
     for (const path of [`${parent}/file`, `${parent}/file/below`]) {
@@ -70,7 +74,7 @@ Deno.test("a path that is no directory, or lies in none, is refused by name", as
   });
 });
 
-Deno.test("a directory that Deno may not write says so", async () => {
+Deno.test("openStore without --allow-write reports the missing Deno permission", async () => {
   await withDirectory(async (path) => {
     const script = `
       import { openStore } from "@raftkv/storage";
@@ -88,7 +92,7 @@ Deno.test("a directory that Deno may not write says so", async () => {
 });
 
 Deno.test(
-  "[system] a directory under /dev says why it needs all permissions",
+  "[system] openStore under /dev explains that Deno needs all permissions there",
   needs(LINUX),
   async () => {
     const script = `
@@ -104,7 +108,7 @@ Deno.test(
   },
 );
 
-Deno.test("a directory belongs to the node that made it", async () => {
+Deno.test("openStore throws IdentityMismatchError for a directory created by another node", async () => {
   await withDirectory(async (path) => {
     assertEquals(await readIdentity(path), null);
     assertEquals(await readIdentity(`${path}/none`), null);
@@ -116,13 +120,13 @@ Deno.test("a directory belongs to the node that made it", async () => {
   });
 });
 
-Deno.test("ids that do not fit into a header are refused", async () => {
+Deno.test("openStore rejects an empty or over-long cluster id with RangeError", async () => {
   for (const clusterId of ["", "x".repeat(256)]) {
     await assertRejects(() => openStore("none", { ...IDENTITY, clusterId }), RangeError, "cluster");
   }
 });
 
-Deno.test("the recovered state is dropped at the first write", async () => {
+Deno.test("store.recovered throws once the first batch has been appended", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs);
   assertEquals(store.recovered.entries, []);
@@ -130,7 +134,7 @@ Deno.test("the recovered state is dropped at the first write", async () => {
   assertThrows(() => store.recovered, InvariantViolation);
 });
 
-Deno.test("opening says how much it has read, up to all there is", async () => {
+Deno.test("openStore reports increasing read progress through onProgress, up to the total size", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs);
   for (let index = 1; index <= 40; index++) await store.append(batchOf([entryOf(index, 1)]));
@@ -149,7 +153,7 @@ Deno.test("opening says how much it has read, up to all there is", async () => {
   assertEquals(reports.at(-1)?.bytesRead, foundBytes);
 });
 
-Deno.test("old segments go when two snapshots cover them, and start-up reads only what is left", async () => {
+Deno.test("segments covered by two snapshots are deleted, and reopening recovers from the remaining ones", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs, 2_000);
   const segments = () => vfs.fileNames(PATH).filter((name) => name.startsWith("wal"));
@@ -170,7 +174,7 @@ Deno.test("old segments go when two snapshots cover them, and start-up reads onl
   assertEquals(recovered.hardState, hardStateOf(1, "n1"));
 });
 
-Deno.test("a segment that was full when the store was closed takes no batch more", async () => {
+Deno.test("segments stay within their size limit when the store is reopened before each append", async () => {
   const vfs = new MemoryVfs();
   for (let index = 1; index <= 60; index++) {
     const store = await openOn(vfs, 1_000);

@@ -5,7 +5,7 @@ import { isOutOfSpace } from "../../storage/vfs/deno_vfs.ts";
 import { LINUX, needs } from "../support/needs.ts";
 
 Deno.test(
-  "[system] a full disk, a full quota and a file that may not grow are want of room; nothing else is",
+  "[system] isOutOfSpace accepts ENOSPC, EDQUOT and EFBIG errors and rejects others",
   needs(LINUX),
   () => {
     const texts = [

@@ -1,12 +1,12 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { checkCanLock, unlockAndClose, withSharingRetries } from "../../storage/vfs/deno_vfs.ts";
 
-Deno.test("a Deno that cannot lock files is told to upgrade", () => {
+Deno.test("checkCanLock asks for deno upgrade if the runtime has no file locks", () => {
   checkCanLock(Deno.FsFile.prototype, Deno.version.deno);
   assertThrows(() => checkCanLock({}, "2.5.6"), Error, "2.5.6 is too old; run deno upgrade");
 });
 
-Deno.test("only Windows retries, and only for a file that another program holds", async () => {
+Deno.test("withSharingRetries retries only on Windows, and only for sharing or access errors", async () => {
   const failing = (numbers: number[]) => () =>
     numbers.length === 0
       ? Promise.resolve()
@@ -18,7 +18,7 @@ Deno.test("only Windows retries, and only for a file that another program holds"
   await assertRejects(() => withSharingRetries(failing([5]), "linux"));
 });
 
-Deno.test("a failed unlock closes the file, and throws nothing that could hide another error", () => {
+Deno.test("unlockAndClose closes the file and does not throw when unlocking fails", () => {
   const calls: string[] = [];
   unlockAndClose({
     unlockSync() {

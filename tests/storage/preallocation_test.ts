@@ -9,7 +9,7 @@ import { openOn, PATH } from "./workload.ts";
 const SEGMENT_BYTES_MAX = 32_000;
 const BATCHES = 800;
 
-Deno.test("a file grows with few of its batches, and never beyond a segment", async () => {
+Deno.test("with preallocation few appends grow the file, and no segment exceeds its maximum size", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs, SEGMENT_BYTES_MAX);
   let growths = 0;
@@ -26,7 +26,7 @@ Deno.test("a file grows with few of its batches, and never beyond a segment", as
   await store.close();
 });
 
-Deno.test("a disk with room for a batch and none to write ahead takes the batch", async () => {
+Deno.test("an append succeeds when the disk has space for the batch but not for preallocation", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs, SEGMENT_BYTES_MAX);
   const payload = new Uint8Array(500);
@@ -45,7 +45,7 @@ Deno.test("a disk with room for a batch and none to write ahead takes the batch"
   await reopened.close();
 });
 
-Deno.test("on a full disk no blank byte is written twice", async () => {
+Deno.test("on a full disk, appends do not repeat the failed preallocation until there is space again", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs, SEGMENT_BYTES_MAX);
   vfs.capacityBytes = vfs.usedBytes + 1_000;
@@ -64,7 +64,7 @@ Deno.test("on a full disk no blank byte is written twice", async () => {
   await store.close();
 });
 
-Deno.test("a log that is opened again is written ahead again", async () => {
+Deno.test("a reopened log preallocates space again", async () => {
   const vfs = new MemoryVfs();
   for (let index = 1; index <= 20; index++) {
     const store = await openOn(vfs, SEGMENT_BYTES_MAX);
@@ -77,7 +77,7 @@ Deno.test("a log that is opened again is written ahead again", async () => {
   }
 });
 
-Deno.test("nothing is written ahead behind a batch that is as large, nor behind a seal", async () => {
+Deno.test("no space is preallocated after a very large batch or in a sealed segment", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs, 8_000_000);
   await store.append(batchOf([entryOf(1, 1)]));
@@ -91,7 +91,7 @@ Deno.test("nothing is written ahead behind a batch that is as large, nor behind 
   await store.close();
 });
 
-Deno.test("a log of large batches has each byte written once", async () => {
+Deno.test("large batches take one write each, with no preallocation writes", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs, 8_000_000);
   const writes = countWrites(vfs);

@@ -34,7 +34,7 @@ Deno.test("kill -9 at any operation loses nothing that was acknowledged", heavy,
 });
 
 Deno.test(
-  "a directory that is set back to a copy holds what was acknowledged by then",
+  "a directory restored from an earlier copy has the writes acknowledged before the copy, and accepts more",
   heavy,
   async () => {
     const root = await Deno.makeTempDir();
@@ -57,7 +57,7 @@ Deno.test(
 );
 
 Deno.test(
-  "of two processes on one directory the second one ends, and the first goes on",
+  "a second process on the same directory exits with DirectoryInUseError, and the first keeps writing",
   heavy,
   async () => {
     const path = await Deno.makeTempDir();
@@ -75,7 +75,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] power cuts that forget what was not synced lose nothing that was acknowledged",
+  "[system] power cuts that drop unsynced data lose no acknowledged write",
   needs(FORGETFUL_DISK),
   async () => {
     await using disk = await mountForgetfulDisk();
@@ -90,7 +90,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] after a sync that fails the next process loses nothing that was acknowledged, nor does a later power cut",
+  "[system] no acknowledged write is lost after a failed fsync, a restart and then a power cut",
   needs(FORGETFUL_DISK),
   async () => {
     await using disk = await mountForgetfulDisk();
@@ -113,7 +113,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the power cuts of these tests do lose what was not synced",
+  "[system] the test file system's simulated power cut really drops unsynced data",
   needs(FORGETFUL_DISK),
   async () => {
     await using disk = await mountForgetfulDisk();
@@ -133,7 +133,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a sync that fails ends all promises with one clear line, and nothing promised is lost",
+  "[system] a failed fdatasync ends the process with the I/O error and loses no acknowledged write",
   needs(STRACE),
   async () => {
     for (const number of [1, 2, 9, 40]) {
@@ -162,7 +162,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a full disk refuses writes and loses none, and the store goes on when there is room",
+  "[system] a full disk rejects writes without losing any, and writing resumes once there is space",
   needs(SMALL_DISK),
   async () => {
     await using disk = await mountSmallDisk(48);

@@ -72,7 +72,7 @@ async function openedAs(vfs: MemoryVfs): Promise<"old" | "new" | "nobody"> {
   return found[0] as "old" | "new" | undefined ?? "nobody";
 }
 
-Deno.test("the member becomes the first of a new cluster, and its old files stay", async () => {
+Deno.test("recoverAsNewCluster turns a member's directory into a new cluster and keeps the old files renamed", async () => {
   const vfs = diskWith("", null);
   const { before, after, kept } = await rescue(vfs);
   assertEquals([before, after], [IDENTITY, AFTER]);
@@ -92,7 +92,7 @@ Deno.test("the member becomes the first of a new cluster, and its old files stay
 });
 
 Deno.test(
-  "a crash at any operation leaves the old member, the new one, or a refused directory",
+  "a crash in recoverAsNewCluster leaves a directory that opens as the old cluster, the new one or neither",
   heavy,
   async () => {
     const seen = new Set<string>();
@@ -114,7 +114,7 @@ Deno.test(
   },
 );
 
-Deno.test("a disk that is full at any moment leaves the old member as it was", async () => {
+Deno.test("recoverAsNewCluster on a full disk fails and leaves the old member intact", async () => {
   const needed = await (async () => {
     const vfs = diskWith("", null);
     const before = vfs.usedBytes;
@@ -131,7 +131,7 @@ Deno.test("a disk that is full at any moment leaves the old member as it was", a
   }
 });
 
-Deno.test("what is in use, of another node, damaged or empty is left alone", async () => {
+Deno.test("recoverAsNewCluster rejects a directory that is in use, another node's, corrupt or empty", async () => {
   const used = diskWith("", null);
   const store = await openStore(PATH, { ...IDENTITY, vfs: used });
   await assertRejects(() => rescue(used), DirectoryInUseError);

@@ -26,15 +26,15 @@ const SNAPSHOT_FACTS: SnapshotFacts[] = (["sound", "damaged", "unreadable", "unl
       ),
   );
 
-Deno.test("every segment that can be found has exactly one verdict", () => {
+Deno.test("every possible segment state matches exactly one row of the recovery table", () => {
   for (const facts of SEGMENT_FACTS) decide(SEGMENT_TABLE, facts);
 });
 
-Deno.test("every snapshot that can be found has exactly one verdict", () => {
+Deno.test("every possible snapshot state matches exactly one row of the recovery table", () => {
   for (const facts of SNAPSHOT_FACTS) decide(SNAPSHOT_TABLE, facts);
 });
 
-Deno.test("every row decides something", () => {
+Deno.test("every row of the recovery tables matches at least one possible state", () => {
   const idle = <Facts extends object>(table: readonly Row<Facts, unknown>[], facts: Facts[]) =>
     table.filter(({ when }) =>
       !facts.some((each) =>
@@ -47,7 +47,7 @@ Deno.test("every row decides something", () => {
   assertEquals(idle(SNAPSHOT_TABLE, SNAPSHOT_FACTS), []);
 });
 
-Deno.test("bytes are truncated only at the end of the log, or after the end that the next segment names", () => {
+Deno.test("recovery truncates only an unsealed segment, at a torn tail or a batch that the next segment repeats", () => {
   for (const facts of SEGMENT_FACTS) {
     const { action } = decide(SEGMENT_TABLE, facts);
     const isCut = action === "truncate" || (action === "seal" && facts.tail !== "clean");
@@ -62,14 +62,14 @@ Deno.test("bytes are truncated only at the end of the log, or after the end that
   }
 });
 
-Deno.test("a segment whose last vote may be damaged is opened only if a later one begins with it", () => {
+Deno.test("recovery rejects a last segment whose latest vote may be corrupt", () => {
   for (const facts of SEGMENT_FACTS) {
     if (facts.vote === "known" || facts.next !== "none") continue;
     assertEquals(decide(SEGMENT_TABLE, facts).action, "refuse", JSON.stringify(facts));
   }
 });
 
-Deno.test("a directory opens unless its end, its vote or the order of its files is uncertain", () => {
+Deno.test("recovery rejects a directory only if the log's end, the vote or the order of its files is uncertain", () => {
   for (const facts of SEGMENT_FACTS) {
     const { tail, isSealed, next, vote } = facts;
     const isEndKnown = next === "continues" || (next === "repeats" && !isSealed) ||
@@ -84,7 +84,7 @@ Deno.test("a directory opens unless its end, its vote or the order of its files 
   for (const { place, logReached } of refused) assertEquals([place, logReached], ["outside", true]);
 });
 
-Deno.test("a log is replaced only by a sound snapshot whose last entry it never held", () => {
+Deno.test("recovery discards the log only for an intact snapshot whose last entry the log never contained", () => {
   for (const facts of SNAPSHOT_FACTS) {
     if (decide(SNAPSHOT_TABLE, facts).action !== "replace") continue;
     assertEquals(facts, { content: "sound", place: "outside", logReached: false });

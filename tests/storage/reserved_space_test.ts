@@ -30,7 +30,7 @@ function large(index: number) {
   return batchOf([{ ...entryOf(index, 1), payload: new Uint8Array(30_000).fill(7) }]);
 }
 
-Deno.test("a batch that does not fit uses the reserved space, and the store reports it", async () => {
+Deno.test("an append on a full disk uses the reserved space and sets isShortOfRoom", async () => {
   const vfs = new MemoryVfs();
   const store = await openWithReserve(vfs);
   assert(vfs.fileNames(PATH).includes("reserve"));
@@ -69,7 +69,7 @@ Deno.test("the older snapshot and its log are removed before the reserved space 
   assertEquals([recovered.snapshot?.last.index, recovered.entries.at(-1)], [160, entryOf(260, 1)]);
 });
 
-Deno.test("when the reserved space is full, too, a batch is refused and the next may fit", async () => {
+Deno.test("once the reserved space is used up, append throws StorageFullError until space is freed", async () => {
   const vfs = new MemoryVfs();
   const store = await openWithReserve(vfs);
   await store.append(batchOf([entryOf(1, 1)]));
@@ -87,7 +87,7 @@ Deno.test("when the reserved space is full, too, a batch is refused and the next
   await reopened.close();
 });
 
-Deno.test("space is reserved again only when the disk has twice as much", async () => {
+Deno.test("reclaimRoom recreates the reserve file only when twice its size is free", async () => {
   const vfs = new MemoryVfs();
   const store = await openWithReserve(vfs);
   vfs.capacityBytes = vfs.usedBytes;
@@ -105,7 +105,7 @@ Deno.test("space is reserved again only when the disk has twice as much", async 
   await store.close();
 });
 
-Deno.test("a store that opens on a full disk is short of room from the start, and serves what there is", async () => {
+Deno.test("a store opened on a nearly full disk sets isShortOfRoom, recovers its entries and accepts a small append", async () => {
   const vfs = new MemoryVfs();
   const store = await openOn(vfs);
   await store.append(batchOf(entriesOf(1, { first: 1, last: 9 })));
@@ -119,7 +119,7 @@ Deno.test("a store that opens on a full disk is short of room from the start, an
   await full.close();
 });
 
-Deno.test("a reserve of another size, or half made, is made anew; without one, it goes", async () => {
+Deno.test("openStore recreates a wrong-sized or partial reserve file, and deletes it if no reserve is configured", async () => {
   for (const name of ["reserve", "reserve.part", "reserve.new"]) {
     const vfs = new MemoryVfs();
     vfs.writeFile(PATH, { name, bytes: new Uint8Array(50) });
@@ -133,7 +133,7 @@ Deno.test("a reserve of another size, or half made, is made anew; without one, i
 });
 
 Deno.test(
-  "a power cut at any operation of a store that runs out of room loses nothing",
+  "a power cut at any step while the disk fills up loses no acknowledged write",
   heavy,
   async () => {
     for (let stopAt = 0; stopAt < 60; stopAt++) {

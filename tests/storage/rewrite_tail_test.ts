@@ -33,7 +33,7 @@ function failNextSync(vfs: MemoryVfs): void {
   };
 }
 
-Deno.test("what a failed sync has left is durable before a restarted node rests anything on it", async () => {
+Deno.test("a restart makes a batch whose fsync failed durable, so later batches survive a power cut", async () => {
   for (const steps of LIVES) {
     const index = steps.length;
     // Entries, a vote, and entries in place of others.
@@ -60,7 +60,7 @@ Deno.test("what a failed sync has left is durable before a restarted node rests 
   }
 });
 
-Deno.test("a start whose own sync fails loses nothing that the next one needs", async () => {
+Deno.test("a failed fsync during startup loses no entry at the next startup", async () => {
   for (const steps of LIVES) {
     for (let failing = 0; failing < 8; failing++) {
       const vfs = new MemoryVfs();
@@ -83,7 +83,7 @@ Deno.test("a start whose own sync fails loses nothing that the next one needs", 
   }
 });
 
-Deno.test("a start copies little of a long log, and many starts leave few files", async () => {
+Deno.test("startup rewrites only a small tail of a long log, and repeated restarts do not pile up files", async () => {
   const vfs = new MemoryVfs();
   const segmentBytesMax = 4_000_000;
   const store = await openOn(vfs, segmentBytesMax);
@@ -137,7 +137,7 @@ Deno.test("a node that was short of space starts on a full disk, and writes when
   }
 });
 
-Deno.test("a start on a full disk uses the reserved space, or fails and changes nothing", async () => {
+Deno.test("startup on a full disk uses the reserved space, or throws StorageFullError and changes no file", async () => {
   const vfs = new MemoryVfs();
   const open = (reserveBytes: number) => {
     return openStore(PATH, { ...IDENTITY, vfs, pause: () => Promise.resolve(), reserveBytes });
@@ -157,7 +157,7 @@ Deno.test("a start on a full disk uses the reserved space, or fails and changes 
   assertEquals((await open(50_000)).recovered.entries.length, 9);
 });
 
-Deno.test("no segment rests on an empty batch whose sync failed on a full disk", async () => {
+Deno.test("the log stays recoverable after an fsync failure, a restart on a full disk and a second failure", async () => {
   for (let [operations, isAppended] = [0, false]; !isAppended; operations++) {
     for (const end of ["kill", "crash"] as const) {
       const vfs = new MemoryVfs();
@@ -190,7 +190,7 @@ Deno.test("no segment rests on an empty batch whose sync failed on a full disk",
   }
 });
 
-Deno.test("a start that fails at any step leaves no file open that the next one must replace", async () => {
+Deno.test("a startup that fails at any step leaks no file handle that would block the next startup", async () => {
   for (const steps of LIVES) {
     for (const error of [new Error("Input/output error"), new NoSpaceError("No space")]) {
       for (let failing = 0, isReached = true; isReached; failing++) {

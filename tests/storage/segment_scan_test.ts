@@ -25,7 +25,7 @@ const BLANK_BYTES = 40;
 /** Three batches; `ends` are where they end, after the segment's own start. */
 const { bytes, ends } = build();
 
-Deno.test("a whole segment gives all it holds", () => {
+Deno.test("scanSegment returns all entries and the hard state of an intact segment", () => {
   const scan = scanned(bytes);
   assertEquals(scan.damage, null);
   assertEquals(scan.end.offsetBytes, bytes.length);
@@ -38,7 +38,7 @@ Deno.test("a whole segment gives all it holds", () => {
   ]);
 });
 
-Deno.test("cut at any byte, a segment gives exactly its whole batches", () => {
+Deno.test("scanSegment returns exactly the complete batches of a segment truncated at any byte", () => {
   for (let size = ends[0]!; size <= bytes.length; size++) {
     const scan = scanned(bytes.subarray(0, size));
     assertEquals(scan.end.offsetBytes, ends.findLast((end) => end <= size), `cut to ${size}`);
@@ -47,7 +47,7 @@ Deno.test("cut at any byte, a segment gives exactly its whole batches", () => {
   }
 });
 
-Deno.test("blank bytes behind the last batch are nothing, and within one they are a torn write", () => {
+Deno.test("scanSegment ignores zeros after the last batch, and treats zeros inside a batch as a torn write", () => {
   for (let size = ends[0]!; size <= bytes.length; size++) {
     const scan = scanned(withBlank(bytes.subarray(0, size)));
     const written = scanned(bytes.subarray(0, size));
@@ -57,7 +57,7 @@ Deno.test("blank bytes behind the last batch are nothing, and within one they ar
   }
 });
 
-Deno.test("a byte among the blank ones could be of a torn write", () => {
+Deno.test("a nonzero byte in the preallocated zeros counts as a possible torn write", () => {
   for (let at = 0; at < BLANK_BYTES; at++) {
     const scan = scanned(flipped(withBlank(bytes), bytes.length + at));
     assertEquals(scan.end.offsetBytes, bytes.length);
@@ -65,7 +65,7 @@ Deno.test("a byte among the blank ones could be of a torn write", () => {
   }
 });
 
-Deno.test("damage in the last batch could be a torn write, whatever came after it of the same batch", () => {
+Deno.test("a bit flip anywhere in the last batch counts as a possible torn write", () => {
   for (let at = ends[2]!; at < bytes.length; at++) {
     const scan = scanned(flipped(bytes, at));
     assertEquals(scan.end.offsetBytes, ends[2]);
@@ -73,7 +73,7 @@ Deno.test("damage in the last batch could be a torn write, whatever came after i
   }
 });
 
-Deno.test("damage before a later batch is never taken for a torn write: it is known who was lost, or it is refused", () => {
+Deno.test("a bit flip before the last batch is never treated as a torn write, and the corrupt entries are identified", () => {
   const whole = scanned(bytes);
   let known = 0;
   for (let at = ends[0]!; at < ends[2]!; at++) {
@@ -91,7 +91,7 @@ Deno.test("damage before a later batch is never taken for a torn write: it is kn
   assertEquals(known, ends[2]! - ends[0]!, "every single bit");
 });
 
-Deno.test("a vote that may have been damaged is not taken for an earlier one", () => {
+Deno.test("scanSegment returns no hard state, rather than an older one, if the latest vote may be corrupt", () => {
   // The second batch is a vote and its commit, and no later one holds another.
   const commitBytes = 36;
   for (let at = ends[1]!; at < ends[2]! - commitBytes - 4; at++) {
@@ -126,7 +126,7 @@ Deno.test("an entry with a damaged checksum is recovered through the next frame"
   }
 });
 
-Deno.test("a damaged header leaves nothing to trust, a damaged first batch all that is said again later", () => {
+Deno.test("a corrupt header fails the scan, but a corrupt first batch loses nothing that later batches repeat", () => {
   const headerBytes = parseFileHeaderSize(bytes);
   for (let at = 0; at < headerBytes; at++) {
     assert(scanSegment(flipped(bytes, at)).kind !== "scanned", `byte ${at}`);
@@ -138,7 +138,7 @@ Deno.test("a damaged header leaves nothing to trust, a damaged first batch all t
   }
 });
 
-Deno.test("repairs are kept apart from the log, whose end they do not move", () => {
+Deno.test("scanSegment returns repair records separately from the log's entries", () => {
   const entry = entriesOf(1, { first: 3, last: 3 })[0]!;
   const { bytes } = build((frames, durableBytes) => {
     addRepair(frames, { entry, previousTerm: hardStateOf(1).term });
@@ -148,7 +148,7 @@ Deno.test("repairs are kept apart from the log, whose end they do not move", () 
   assertEquals([scan.damage, scan.runs, scan.repairs], [null, [], [entry]]);
 });
 
-Deno.test("a payload that looks like a later commit proves nothing", () => {
+Deno.test("an entry payload that imitates a commit record does not stop a torn write from being recognized", () => {
   const writer = new FrameWriter();
   writer.reset({ salt: 0, checksum: 0 });
   addCommit(writer, { durableBytes: 1_000_000, last: positionOf(9, 9) });
@@ -161,7 +161,7 @@ Deno.test("a payload that looks like a later commit proves nothing", () => {
   assertEquals(scanned(torn).damage?.couldBeTorn, true);
 });
 
-Deno.test("a commit that holds good but belongs elsewhere is never cut away", () => {
+Deno.test("a commit record with a valid checksum but the wrong offset is corruption, not a torn write", () => {
   const misplaced = build((frames) => {
     addCommit(frames, { durableBytes: 7, last: positionOf(0, 0) });
   });
@@ -169,7 +169,7 @@ Deno.test("a commit that holds good but belongs elsewhere is never cut away", ()
   assertEquals([damage?.reason, damage?.couldBeTorn], ["Commit has the wrong offset", false]);
 });
 
-Deno.test("entries that leave a gap are never cut away", () => {
+Deno.test("a gap in entry indexes is corruption, not a torn write", () => {
   const gap = build((frames, start) => {
     const entries = entriesOf(1, { first: 4, last: 4 });
     addEntries(frames, { entries, previousTerm: hardStateOf(0).term });
@@ -178,7 +178,7 @@ Deno.test("entries that leave a gap are never cut away", () => {
   assertEquals(scanned(gap.bytes).damage?.couldBeTorn, false);
 });
 
-Deno.test("a seal ends the segment, and nothing but blank bytes may follow it", () => {
+Deno.test("a seal record ends the segment, and a flipped bit in the zeros after it loses no entry", () => {
   const sealed = build((frames, start) => {
     addSeal(frames);
     addCommit(frames, { durableBytes: start, last: positionOf(0, 0) });
@@ -196,7 +196,7 @@ Deno.test("a seal ends the segment, and nothing but blank bytes may follow it", 
   }
 });
 
-Deno.test("a frame that holds good behind a seal is no rot", () => {
+Deno.test("a valid record after a seal record is corruption, not a torn write", () => {
   const seal: AddBatch = (frames, start) => {
     addSeal(frames);
     addCommit(frames, { durableBytes: start, last: positionOf(0, 0) });

@@ -79,14 +79,14 @@ function longestGapOf(values: readonly number[]): number {
   return Math.max(...values.map((value, at) => value - (values[at - 1] ?? 0)));
 }
 
-Deno.test("during a snapshot the log grows by at most half of its size, plus a margin", async () => {
+Deno.test("while a snapshot is written, the log grows by at most half the snapshot's size plus a margin", async () => {
   await using store = await openPacedStore();
   store.hooks.onPause = store.hooks.onSnapshotSync = () => store.log(0.5);
   await store.save(16);
   assertLessOrEqual(store.seen.loggedMib, 16 / 2 + 8 + 1.5);
 });
 
-Deno.test("a snapshot that is behind still yields every 25 ms, and syncs every 8 MiB", async () => {
+Deno.test("a snapshot that lags behind the log still yields every 25 ms and syncs every 8 MiB", async () => {
   await using store = await openPacedStore();
   const { saved, sync } = await stallSnapshot(store, { sizeMib: 18 });
   const [pausesMs, syncsMib] = [[store.seen.nowMs], [store.seen.writtenMib]];
@@ -108,7 +108,7 @@ Deno.test("under small writes a snapshot yields after every slice, and syncs eve
 });
 
 for (const [which, sizeMib] of [["periodic", 1], ["last", 0.25]] as const) {
-  Deno.test(`a batch waits for a snapshot's ${which} sync only once the log is 16 MiB ahead`, async () => {
+  Deno.test(`an append waits for a snapshot's ${which} fsync only once the log has grown 16 MiB during the snapshot`, async () => {
     await using store = await openPacedStore();
     const { saved, sync } = await stallSnapshot(store, { sizeMib, logMib: 16 });
     await store.log(1);
@@ -121,7 +121,7 @@ for (const [which, sizeMib] of [["periodic", 1], ["last", 0.25]] as const) {
   });
 }
 
-Deno.test("a waiting batch is refused if the store was closed meanwhile", async () => {
+Deno.test("an append blocked by a snapshot fails with StoreFailedError if the store is closed meanwhile", async () => {
   await using store = await openPacedStore();
   const { saved, sync } = await stallSnapshot(store);
   const waiting = store.log(1);
@@ -130,7 +130,7 @@ Deno.test("a waiting batch is refused if the store was closed meanwhile", async 
   await Promise.all([saved, waiting].map((call) => assertRejects(() => call, StoreFailedError)));
 });
 
-Deno.test("a waiting batch is written if the snapshot finds the disk full", async () => {
+Deno.test("an append blocked by a snapshot succeeds when the snapshot fails on a full disk", async () => {
   await using store = await openPacedStore();
   const { saved, sync } = await stallSnapshot(store);
   const waiting = store.log(1);

@@ -24,7 +24,7 @@ async function openWith(
   return store;
 }
 
-Deno.test("of a snapshot no more than 512 KiB are synced at once: a batch of the log may have to wait for it", async () => {
+Deno.test("saveSnapshot syncs about every 512 KiB, so no single fsync is large", async () => {
   const vfs = new MemoryVfs();
   const store = await openWith(vfs, () => Promise.resolve());
   const sizes = [0];
@@ -39,7 +39,7 @@ Deno.test("of a snapshot no more than 512 KiB are synced at once: a batch of the
   await store.close();
 });
 
-Deno.test("a snapshot pauses after each slice, in proportion to its duration", async () => {
+Deno.test("saveSnapshot pauses after each slice and passes the time worked to the pause function", async () => {
   const worked: number[] = [];
   const store = await openWith(new MemoryVfs(), (ms) => {
     worked.push(ms);
@@ -50,7 +50,7 @@ Deno.test("a snapshot pauses after each slice, in proportion to its duration", a
   await store.close();
 });
 
-Deno.test("while the log grows by more than an eighth of what a snapshot writes, it does not rest", async () => {
+Deno.test("saveSnapshot skips its pause while the log grows by more than an eighth of the snapshot's rate", async () => {
   const rests: boolean[] = [];
   const store = await openWith(new MemoryVfs(), async (ms) => {
     rests.push(ms > 0);
@@ -63,7 +63,7 @@ Deno.test("while the log grows by more than an eighth of what a snapshot writes,
   await store.close();
 });
 
-Deno.test("an urgent snapshot does not rest", async () => {
+Deno.test("saveSnapshot stops pausing once the snapshot becomes urgent", async () => {
   const rests: boolean[] = [];
   const store = await openWith(new MemoryVfs(), (ms) => {
     rests.push(ms > 0);
@@ -74,7 +74,7 @@ Deno.test("an urgent snapshot does not rest", async () => {
   await store.close();
 });
 
-Deno.test("a rest is four times as long as the work before it, and never longer than 100 ms", async () => {
+Deno.test("pauseFor sleeps four times as long as the preceding work, and at most 100 ms", async () => {
   const delays: (number | undefined)[] = [];
   const { setTimeout } = globalThis;
   const stand = (done: () => void, ms?: number) => {

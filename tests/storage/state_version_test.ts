@@ -23,7 +23,7 @@ async function raised(vfs: MemoryVfs, version = 3) {
   return store;
 }
 
-Deno.test("wherever the power fails, the batch after a raise is never there without the version", async () => {
+Deno.test("after any power cut, a batch written after raiseStateVersion is only found in a segment of the new version", async () => {
   for (let limit = 0, isWritten = false; !isWritten; limit++) {
     const vfs = new MemoryVfs();
     const store = await raised(vfs);
@@ -40,7 +40,7 @@ Deno.test("wherever the power fails, the batch after a raise is never there with
   }
 });
 
-Deno.test("all later segments keep the version, also those that a restart writes", async () => {
+Deno.test("after raiseStateVersion all later segments carry the new version, also across restarts", async () => {
   const vfs = new MemoryVfs();
   let store = await raised(vfs);
   for (let index = 2; index < 60; index++) {
@@ -53,13 +53,13 @@ Deno.test("all later segments keep the version, also those that a restart writes
   assert(later.length > 3 && later.every((version) => version === 3), `${later}`);
 });
 
-Deno.test("version 2 of the state leaves the segments as earlier releases read them", async () => {
+Deno.test("raising the state version to 2 keeps segment headers at version 1 for earlier releases", async () => {
   const vfs = new MemoryVfs();
   await (await raised(vfs, 2)).append(batchOf([entryOf(2, 1)]));
   assertEquals(versionsOn(vfs), [1]);
 });
 
-Deno.test("a future version is refused without a write, and a damaged version is damage", async () => {
+Deno.test("a newer segment version throws UnsupportedFormatError and a corrupt one LostLogError, without any write", async () => {
   const vfs = new MemoryVfs();
   const store = await raised(vfs);
   await store.append(batchOf([entryOf(2, 1)]));

@@ -29,17 +29,18 @@ async function directoryWith(write: (store: Storage) => Promise<void>): Promise<
 const UNUSED: Readonly<Record<string, (store: Storage) => Promise<void>>> = {
   "is new": async () => {},
   "voted for itself": (store) => store.append(batchOf([], hardStateOf(3, "n1"))),
-  "led itself": (store) => store.append(batchOf([noop, configuration("n1")], hardStateOf(1, "n1"))),
+  "led only a single-node cluster": (store) =>
+    store.append(batchOf([noop, configuration("n1")], hardStateOf(1, "n1"))),
 };
 
 const USED: Readonly<Record<string, (store: Storage) => Promise<void>>> = {
-  "voted for another": (store) => store.append(batchOf([], hardStateOf(3, "n2"))),
+  "voted for another node": (store) => store.append(batchOf([], hardStateOf(3, "n2"))),
   "had other members": (store) => store.append(batchOf([noop, configuration("n1", "n2")])),
-  "took a write": (store) => store.append(batchOf([entryOf(1, 1)])),
+  "stored a client write": (store) => store.append(batchOf([entryOf(1, 1)])),
 };
 
 for (const [what, write] of Object.entries(UNUSED)) {
-  Deno.test(`the log of a node that ${what} is cleared, also if power fails on the way`, async () => {
+  Deno.test(`clearUnusedLog durably clears the log of a node that ${what}`, async () => {
     const vfs = await directoryWith(write);
     assertEquals(await clearUnusedLog(PATH, { ...IDENTITY, vfs }), true);
     vfs.crash();
@@ -51,7 +52,7 @@ for (const [what, write] of Object.entries(UNUSED)) {
 }
 
 for (const [what, write] of Object.entries(USED)) {
-  Deno.test(`the log of a node that ${what} stays`, async () => {
+  Deno.test(`clearUnusedLog keeps the log of a node that ${what}`, async () => {
     const vfs = await directoryWith(write);
     const names = vfs.fileNames(PATH);
     assertEquals(await clearUnusedLog(PATH, { ...IDENTITY, vfs }), false);

@@ -14,7 +14,7 @@ Caused by:
     1: error sending request for url (https://deno.example/release/v2.9.6/denort-x86_64-apple-darwin.zip): client error (Connect)
     2: client error (Connect)`;
 
-Deno.test("if denort cannot be fetched, the task names the file, its place and another way", () => {
+Deno.test("if denort cannot be downloaded, the advice gives its URL, its cache path and a deno run alternative", () => {
   const places = { denoDir: "/var/deno", bundle: "my dist/raftkv.js" };
   const advice = describeMissingRuntime(COMPLAINT, places) ?? "";
   const lines = advice.split("\n").map((line) => line.trim());
@@ -28,7 +28,7 @@ Deno.test("if denort cannot be fetched, the task names the file, its place and a
   assertEquals(describeMissingRuntime("error: Disk full", places), null);
 });
 
-Deno.test("the document starts the bundle as the task says", async () => {
+Deno.test("docs/installation.md shows the same deno run command for the bundle as the compile task's advice", async () => {
   const advice = describeMissingRuntime(COMPLAINT, { denoDir: "", bundle: "dist/raftkv.js" });
   const line = advice?.split("\n").at(-1)?.trim() ?? "";
   const document = await Deno.readTextFile(new URL("docs/installation.md", ROOT));
@@ -42,7 +42,7 @@ const RUNTIME = "/bin/true";
 
 // Elsewhere its format is another, and Deno looks closer.
 Deno.test(
-  "[system] the binary holds the program and none of the packages that only tests need",
+  "[system] the compiled binary contains the program and no test-only packages",
   needs(LINUX),
   async () => {
     const directory = await Deno.makeTempDir({ prefix: "raftkv_compile_" });

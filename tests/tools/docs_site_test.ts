@@ -20,7 +20,7 @@ Deno.test("every page of the site is a document with a heading", () => {
   for (const path of PAGES) assert(titleOf(read(path)) !== "Untitled", path);
 });
 
-Deno.test("every document of the manual is a page of the site", () => {
+Deno.test("the Markdown files under docs/ are exactly the site's docs pages", () => {
   const names = readdirSync(new URL("docs/", ROOT), { recursive: true, encoding: "utf8" });
   const documents = names.filter((name) => name.endsWith(".md")).map((name) =>
     `docs/${name.replaceAll(sep, "/")}`
@@ -32,7 +32,7 @@ Deno.test("the index lists the pages of the sidebar, in their order", () => {
   assertEquals(linkedFrom("docs/README.md"), GROUPS.flatMap(({ pages }) => pages));
 });
 
-Deno.test("the README lists some pages in their order, and then the index", () => {
+Deno.test("the README's documentation list follows the site's page order and ends with the docs index", () => {
   const [, list = ""] = read("README.md").split("\n## Documentation\n");
   const listed = linkedFrom("README.md", list);
   assertEquals(listed, PAGES.filter((path) => listed.includes(path)));
@@ -52,7 +52,7 @@ Deno.test("only the page on upgrading links to earlier builds", () => {
   assertEquals(linking, ["docs/upgrading.md"]);
 });
 
-Deno.test("only the security policy and the page on earlier builds name commits", () => {
+Deno.test("only SECURITY.md and docs/earlier-builds.md mention commit hashes", () => {
   const naming = ["README.md", ...PAGES].filter((path) => /`[\da-f]{7,8}`/.test(read(path)));
   assertEquals(naming, ["SECURITY.md", "docs/earlier-builds.md"]);
 });
@@ -65,7 +65,7 @@ Deno.test("the site has the help of every command", async () => {
   }
 });
 
-Deno.test("links between pages stay, and those to anything else become their text and path", () => {
+Deno.test("pageOf keeps links to pages and URLs, and turns links to source files into text plus the path", () => {
   const page = (markdown: string) => pageOf("docs/guides/coordination.md", markdown);
   assertEquals(
     page("[a](client.md#b) and [c](../http.md)"),

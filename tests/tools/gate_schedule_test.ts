@@ -27,18 +27,18 @@ async function schedule(slots: number, times: readonly JobTime[]) {
   return seen;
 }
 
-Deno.test("jobs without a time start first, and then the longest", async () => {
+Deno.test("runScheduled starts jobs with no recorded duration first, then the rest from longest to shortest", async () => {
   assertEquals(await schedule(2, [1, 30, 4, 20].map(busy)), { order: "efbdca", most: 2 });
 });
 
-Deno.test("jobs that mostly wait share a slot, unless there is only one", async () => {
+Deno.test("runScheduled runs two mostly idle jobs per slot, unless there is only one slot", async () => {
   const times = [6, 5, 4, 3, 2, 1].map(waiting);
   assertEquals(await schedule(2, times), { order: "abcdef", most: 4 });
   assertEquals(await schedule(1, times), { order: "abcdef", most: 1 });
 });
 
 Deno.test(
-  "[system] the stored time of a job has the CPU time that it used",
+  "[system] a job's recorded timing includes the CPU time it used",
   needs(LINUX),
   async () => {
     const script = "while (process.cpuUsage().user < 1_100_000);";

@@ -12,7 +12,7 @@ import { SUBTASKS } from "../../tools/task/subtasks.ts";
 import { needs } from "../support/needs.ts";
 import project from "../../deno.json" with { type: "json" };
 
-Deno.test("a job without tests counts as one", () => {
+Deno.test("countOf counts a job without a test summary as one pass or one failure", () => {
   assertEquals(countOf("Checked 12 files", true), { passed: 1, failed: 0, skipped: [] });
   assertEquals(countOf("error: Type checking failed.", false), {
     passed: 0,
@@ -21,7 +21,7 @@ Deno.test("a job without tests counts as one", () => {
   });
 });
 
-Deno.test("a job with tests counts them", () => {
+Deno.test("countOf reads the passed and failed counts from the deno test summary", () => {
   const output = "running 3 tests\n\nok | 12 passed (4 steps) | 0 failed | 1 ignored (34ms)";
   assertEquals(countOf(output, true), { passed: 12, failed: 0, skipped: [] });
   assertEquals(countOf("FAILED | 3 passed | 2 failed (1s)", false), {
@@ -31,7 +31,7 @@ Deno.test("a job with tests counts them", () => {
   });
 });
 
-Deno.test("a job that fails after its last test still fails", () => {
+Deno.test("countOf adds a failure if a job fails after all its tests passed", () => {
   assertEquals(countOf("ok | 5 passed | 0 failed (1s)\nerror: leak", false), {
     passed: 5,
     failed: 1,
@@ -39,7 +39,7 @@ Deno.test("a job that fails after its last test still fails", () => {
   });
 });
 
-Deno.test("no test at all is not a success of tests", () => {
+Deno.test("countOf reports zero passes for a job that ran no tests", () => {
   assertEquals(countOf("ok | 0 passed | 0 failed (0ms)", true), {
     passed: 0,
     failed: 0,
@@ -47,7 +47,7 @@ Deno.test("no test at all is not a success of tests", () => {
   });
 });
 
-Deno.test("the cause of a failure is the last error, without frames and what follows the tests", () => {
+Deno.test("causeOf returns the output up to the last error, without stack frames or the test summary", () => {
   const passed = "a test ... ok\n".repeat(50);
   const failure = "error: Cannot connect\n    at file:///a.ts:1:1\n\n";
   const lines = causeOf(`${passed}${failure}FAILED | 50 passed | 1 failed (1s)\nerror: Test failed`)
@@ -63,7 +63,7 @@ const TEST = { test: true, ok: false, system: false };
 const OK = { test: false, ok: true, system: false };
 const SYSTEM = { test: false, ok: false, system: true };
 
-Deno.test("each test file is in one job, and each check in one task", () => {
+Deno.test("each test file is assigned to exactly one job, and each static check to exactly one task", () => {
   const files = Array.from({ length: 50 }, (_, n) => `tests/${n % 2 ? "sim" : "a/b"}/${n}_test.ts`);
   const paths = [...files, "tests/long/a_test.ts", "tests/a/b/c.ts"];
   const tree = new Map(paths.map((path) => [path, ""]))
@@ -79,7 +79,7 @@ Deno.test("each test file is in one job, and each check in one task", () => {
   );
 });
 
-Deno.test("a new test file moves no other to another job", () => {
+Deno.test("adding a test file does not move other test files between jobs", () => {
   const files = Array.from({ length: 90 }, (_, n) => `tests/server/${n}_test.ts`);
   for (const selection of [TEST, OK, SYSTEM]) {
     const placesOf = (paths: readonly string[]) =>
@@ -89,7 +89,7 @@ Deno.test("a new test file moves no other to another job", () => {
   }
 });
 
-Deno.test("the task test leaves out the static checks", () => {
+Deno.test("deno task test runs no static checks", () => {
   assertEquals(checkJobs(TEST), []);
 });
 
@@ -130,7 +130,7 @@ async function summary(
   return last.split("\n\n").at(-1)!.split("\n");
 }
 
-Deno.test("each test runs in one of the tasks, or is counted with its reason", async () => {
+Deno.test("each test tier runs its own tests and reports the skipped ones with a reason", async () => {
   const systemTests = [
     "1 skipped: needs more than Deno, run by deno task test:system",
     "1 skipped: slow, run by deno task test:system",
@@ -148,7 +148,7 @@ Deno.test("each test runs in one of the tasks, or is counted with its reason", a
   ]);
 });
 
-Deno.test("where programs are required, a test that lacks one fails", async () => {
+Deno.test("with requiresInstalled, a test whose external program is missing fails instead of being skipped", async () => {
   assertEquals(await summary(SYSTEM, true), ["1 passed, 2 failed"]);
 });
 
@@ -209,7 +209,7 @@ Deno.test("a job fails if a system test lacks the prefix by which its task selec
   assertEquals((await summaryWith("a")).at(-1), "0 passed, 1 failed");
 });
 
-Deno.test("deno test -P has Deno KV, and runs long tests and Deno's faults only by name", async () => {
+Deno.test("deno test -P enables Deno KV, and runs tests/long and tests/runtime only when they are named", async () => {
   using copy = new TemporaryDirectory();
   copy.write("deno.json", JSON.stringify({ test: project.test, unstable: project.unstable }));
   for (const folder of ["core", "long", "runtime"]) {
@@ -266,13 +266,13 @@ Deno.test("no task limits --allow-run, which Deno refuses while LD_LIBRARY_PATH 
   assertEquals(JSON.stringify([project.tasks, SUBTASKS]).match(/--allow-run=\S+/g), null);
 });
 
-Deno.test("each alias names a subtask", () => {
+Deno.test("each task alias in deno.json refers to an existing subtask", () => {
   const subtasks: Record<string, object> = SUBTASKS;
   const aliases = [...JSON.stringify(project.tasks).matchAll(/task -q (\w+) ([\w-]+)/g)];
   assertEquals(aliases.filter(([, task, name]) => !(name! in subtasks[task!]!)), []);
 });
 
-Deno.test("the tests of Deno's faults run on the pinned release, and on others only in a strict run", () => {
+Deno.test("tests of Deno runtime bugs run on the pinned version on Linux, and on other versions only in strict mode", () => {
   const runs = (version: string, isStrict: boolean, os = "linux") =>
     whyNoRuntimeTests(version, { isStrict, os }) === null;
   assertEquals(runs(DENO_PINNED, false, "darwin"), false);
@@ -283,7 +283,7 @@ Deno.test("the tests of Deno's faults run on the pinned release, and on others o
   ]);
 });
 
-Deno.test("npx fetches the pinned Deno, in the manual as in CI", () => {
+Deno.test("the docs and the CI script all run npx with the pinned Deno version", () => {
   for (
     const path of [
       "README.md",
@@ -298,7 +298,7 @@ Deno.test("npx fetches the pinned Deno, in the manual as in CI", () => {
   }
 });
 
-Deno.test("a job reaches its own servers although the environment names a proxy", async () => {
+Deno.test("a test job reaches localhost servers even if HTTP_PROXY is set", async () => {
   const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
   await using proxy = Deno.serve(options, () => new Response(null, { status: 502 }));
   await using server = Deno.serve(options, () => new Response());
@@ -320,7 +320,7 @@ Deno.test("[system] Git checks out LF even with core.autocrlf", needs("git"), as
 });
 
 Deno.test(
-  "[system] Git and Docker ignore the private files that the manual writes",
+  "[system] Git and Docker ignore the keys, tokens and backups that the documented commands create",
   needs("git"),
   async () => {
     using clone = new TemporaryDirectory();

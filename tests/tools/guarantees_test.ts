@@ -5,7 +5,7 @@ import { sourceOf } from "../../tools/mutants/copy.ts";
 import { FAMILIES } from "../../tools/mutants/families.ts";
 import { GUARANTEES } from "./guarantees.ts";
 
-Deno.test("the table of guarantees has each bold name and each section of the page", async () => {
+Deno.test("the GUARANTEES table matches the bold terms and headings of docs/guarantees.md", async () => {
   const [page = ""] = (await sourceOf("docs/guarantees.md")).split("## When to choose another");
   const bold = page.split("**").filter((_, at) => at % 2 === 1);
   const headings = Array.from(page.matchAll(/^#{2,3} (.*)/gm), ([, title = ""]) => title);
@@ -13,7 +13,7 @@ Deno.test("the table of guarantees has each bold name and each section of the pa
   assertEquals(Object.keys(GUARANTEES).sort(), names.sort());
 });
 
-Deno.test("each guarantee names mutants that its checkers must find", async () => {
+Deno.test("each documented guarantee names a mutant that its checker is required to detect", async () => {
   const mutants = Object.values(FAMILIES).flatMap(({ mutants }) => mutants);
   const invariants = await sourceOf("tests/methods/invariants.md");
   for (const [checker, words] of Object.values(GUARANTEES).flat()) {

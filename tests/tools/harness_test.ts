@@ -16,7 +16,7 @@ Deno.test("run returns the code and the output of a failing program, and runOrTh
   await assertRejects(() => runOrThrow(Deno.execPath(), args, options), Error, "3\ninput\nreason");
 });
 
-Deno.test("a network gives each port once, and a place again only after its node has left", () => {
+Deno.test("the harness's Network hands out unique ports, and reuses a node's addresses only after it has left", () => {
   using network = new Network({ hasPeerPorts: true, hasRelays: true });
   const { founders } = network;
   const places = [...founders, network.vacantPlace(founders)];

@@ -63,7 +63,7 @@ function faultsIn(path: string, code: string): string[] {
   return faults;
 }
 
-Deno.test("[system] every regular expression of the product is linear", slow, () => {
+Deno.test("[system] every regular expression in production code runs in linear time", slow, () => {
   const faults: string[] = [];
   const options = { includeDirs: false, includeSymlinks: false } as const;
   for (const member of MEMBERS) {
@@ -75,7 +75,7 @@ Deno.test("[system] every regular expression of the product is linear", slow, ()
   assert(verdicts.size > 100, `only ${verdicts.size} expressions were found`);
 });
 
-Deno.test("the check finds backtracking, repeated searches and computed expressions", () => {
+Deno.test("the regexp check flags exponential and quadratic patterns, and RegExp built at run time", () => {
   const slow = [
     [/[\t ]*(?:(W\/)?("[!#-~\x80-\uffff]*"))?[\t ]*(?:,|$)/y, "2nd degree polynomial"],
     [/\/+$/, "2nd degree polynomial"],

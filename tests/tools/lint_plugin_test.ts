@@ -9,7 +9,7 @@ function complaints(rule: string, { path, code }: { path: string; code: string }
     .map((diagnostic) => diagnostic.message);
 }
 
-Deno.test("layering lets a member import what stands below it", () => {
+Deno.test("the layering rule allows imports from lower layers", () => {
   const allowed = [
     ["storage/wal/wal.ts", "@raftkv/core/raft"],
     ["client/mod.ts", "@raftkv/core/api"],
@@ -26,7 +26,7 @@ Deno.test("layering lets a member import what stands below it", () => {
   }
 });
 
-Deno.test("layering forbids every other import", () => {
+Deno.test("the layering rule reports imports that violate the layer order or package boundaries", () => {
   const forbidden: [path: string, specifier: string, message: string][] = [
     ["core/a.ts", "@raftkv/storage", 'core may import nothing but itself, not "@raftkv/storage"'],
     ["core/a.ts", "node:zlib", 'core runs anywhere and imports no package: "node:zlib"'],
@@ -82,7 +82,7 @@ Deno.test("layering forbids every other import", () => {
   }
 });
 
-Deno.test("layering sees every way to name a module", () => {
+Deno.test("the layering rule checks type imports, re-exports, dynamic imports and import types", () => {
   const ways = [
     'import type { A } from "@raftkv/server";',
     'export { A } from "@raftkv/server";',
@@ -95,7 +95,7 @@ Deno.test("layering sees every way to name a module", () => {
   }
 });
 
-Deno.test("no-ambient keeps clocks, chance and runtimes out of the core", () => {
+Deno.test("no-ambient forbids clocks, timers, randomness, I/O and runtime globals in core", () => {
   const forbidden = [
     "Date.now();",
     "new Date();",
@@ -115,7 +115,7 @@ Deno.test("no-ambient keeps clocks, chance and runtimes out of the core", () => 
   }
 });
 
-Deno.test("no-ambient allows what is computed from arguments", () => {
+Deno.test("no-ambient allows pure Date and Math calls, and properties named like globals", () => {
   const allowed = [
     "new Date(0);",
     "Date.UTC(2000, 1);",
@@ -129,7 +129,7 @@ Deno.test("no-ambient allows what is computed from arguments", () => {
   }
 });
 
-Deno.test("no-ambient gives each member its own bounds", () => {
+Deno.test("no-ambient forbids different globals in different packages", () => {
   const verdicts: [path: string, code: string, count: number][] = [
     ["sim/world.ts", "Math.random();", 1],
     ["sim/world.ts", "Math.log(2); Math.pow(2, 3); Math.floor(2);", 2],
@@ -146,7 +146,7 @@ Deno.test("no-ambient gives each member its own bounds", () => {
   }
 });
 
-Deno.test("no-ambient lets a node reach the runtime only through the system host", () => {
+Deno.test("no-ambient forbids runtime APIs in server code, except in the system host and the embed package", () => {
   const forbidden = [
     "Deno.listen(address);",
     "process.cpuUsage();",
@@ -183,7 +183,7 @@ Deno.test("no-ambient lets a node reach the runtime only through the system host
   }
 });
 
-Deno.test("no-ambient lets a node compute, and exempts a file only from what it needs", () => {
+Deno.test("no-ambient allows pure APIs in server code, and limits each file's exemption to specific APIs", () => {
   const verdicts: [path: string, code: string, count: number][] = [
     ["server/node/a.ts", "new Date(clock.dateMs()); host.network.fetch(url); Math.log2(4);", 0],
     ["server/node/a.ts", 'import { createHash, type Hash } from "node:crypto";', 0],
@@ -199,7 +199,7 @@ Deno.test("no-ambient lets a node compute, and exempts a file only from what it 
   }
 });
 
-Deno.test("function-length admits a screen and not a line more", () => {
+Deno.test("function-length allows a function of 70 lines and reports one of 71", () => {
   const bodyOf = (lines: number) => "  f();\n".repeat(lines - 2);
   for (const [lines, count] of [[70, 0], [71, 1]] as const) {
     const code = `function long() {\n${bodyOf(lines)}}\n`;
@@ -207,12 +207,12 @@ Deno.test("function-length admits a screen and not a line more", () => {
   }
 });
 
-Deno.test("function-length leaves tests alone, whose suites register many cases", () => {
+Deno.test("function-length does not apply to files under tests/", () => {
   const code = `function long() {\n${"  f();\n".repeat(200)}}\n`;
   assertEquals(complaints("function-length", { path: "tests/storage/contract.ts", code }), []);
 });
 
-Deno.test("positional-arguments admits two and an options object", () => {
+Deno.test("positional-arguments allows two parameters plus an options object", () => {
   const allowed = [
     "export function f(a: number, b: number): void {}",
     "export function f(a: number, b: number, options: Options): void {}",
@@ -224,7 +224,7 @@ Deno.test("positional-arguments admits two and an options object", () => {
   }
 });
 
-Deno.test("positional-arguments forbids a third plain value and a fourth anything", () => {
+Deno.test("positional-arguments reports an exported function with a third primitive or any fourth parameter", () => {
   const forbidden = [
     "export function f(a: number, b: number, c: number): void {}",
     "export function f(a: A, b: A, c: boolean): void {}",
@@ -236,7 +236,7 @@ Deno.test("positional-arguments forbids a third plain value and a fourth anythin
   }
 });
 
-Deno.test("error-message wants a capital first and no full stop last", () => {
+Deno.test("error-message requires a leading capital letter and no trailing period", () => {
   const verdicts: [code: string, count: number][] = [
     ['throw new Error("Cannot open: It is a directory");', 0],
     ["throw new RangeError(`Cannot open ${path}: It is a directory`);", 0],
@@ -252,7 +252,7 @@ Deno.test("error-message wants a capital first and no full stop last", () => {
   }
 });
 
-Deno.test("module-comment wants a sentence before the first line of code", () => {
+Deno.test("module-comment requires a comment before the first line of code", () => {
   const verdicts: [code: string, count: number][] = [
     ["/** A value. */\nexport const a = 1;", 0],
     ["// What it is.\nexport const a = 1;", 0],
@@ -265,13 +265,13 @@ Deno.test("module-comment wants a sentence before the first line of code", () =>
   }
 });
 
-Deno.test("an object literal is not spread, unless a condition chooses it", () => {
+Deno.test("literal-spread reports spreading an object literal, unless it is conditional", () => {
   const count = (code: string) => complaints("literal-spread", { path: "tests/a.ts", code }).length;
   assertEquals(count("f({ ...{ host, port }, tls });"), 1);
   assertEquals(count("f({ ...options, ...(tls ? { tls } : {}) });"), 0);
 });
 
-Deno.test("the path of a file is not taken from its URL as it stands there", () => {
+Deno.test("file-path reports .pathname used on a file URL", () => {
   const complaint = ["A path comes from fileURLToPath, or the URL serves as it is"];
   const said = (code: string) => complaints("file-path", { path: "tools/a.ts", code });
   assertEquals(said('new URL("./a.ts", import.meta.url).pathname;'), complaint);
@@ -280,7 +280,7 @@ Deno.test("the path of a file is not taken from its URL as it stands there", () 
   assertEquals(said("new URL(request.url).pathname; url.pathname;"), []);
 });
 
-Deno.test("the server yields only through its scheduler", () => {
+Deno.test("one-scheduler forbids yielding with 0 or 1 ms timers in server code", () => {
   const count = (path: string, code: string) => complaints("one-scheduler", { path, code }).length;
   for (const code of ["clock.setTimer(0, f)", "await sleep(clock, 1)"]) {
     assertEquals(["server/a.ts", "cli/a.ts"].map((path) => count(path, code)), [1, 0], code);

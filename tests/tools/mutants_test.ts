@@ -20,7 +20,7 @@ const REQUIRED = [
   ...["S1", "S2", "S4", "S5", "S7", "S11"],
 ];
 
-Deno.test("every mutant can be put in at one place, and what is to find it exists", async () => {
+Deno.test("every mutant's patch matches exactly one place in the source, and its killing test or rule is named", async () => {
   const misfits: string[] = [];
   for (const mutant of ALL) {
     for (const { anchor, file, replacement } of editsOf(mutant)) {
@@ -36,7 +36,8 @@ Deno.test("every mutant can be put in at one place, and what is to find it exist
 });
 
 async function assertTestExists({ file, name }: Extract<Killer, { harness: "test" }>) {
-  const scenario = /^the scenario (\w+\.txt) plays as written$/.exec(name)?.[1];
+  const scenario = /^the Raft scenario (\w+\.txt) produces its recorded transcript$/.exec(name)
+    ?.[1];
   if (scenario !== undefined) {
     await sourceOf(`tests/core/raft/scenarios/${scenario}`);
     return;
@@ -51,7 +52,7 @@ async function assertTestExists({ file, name }: Extract<Killer, { harness: "test
   );
 }
 
-Deno.test("every known bug that matters is tried, or excused with a reason", () => {
+Deno.test("every required known bug has a mutant, or an exemption with a reason", () => {
   const tried = ALL.flatMap(({ row }) => row.split(", "));
   const excused = Object.values(FAMILIES).flatMap(({ excused }) => excused);
   const left = REQUIRED.filter((row) => !tried.includes(row));
@@ -59,7 +60,7 @@ Deno.test("every known bug that matters is tried, or excused with a reason", () 
   assert(excused.every(({ why }) => why.length > 20));
 });
 
-Deno.test("every known bug that a mutant or a scenario names is on the list", async () => {
+Deno.test("every bug id that a mutant or scenario cites is listed in CHECKLIST.md", async () => {
   const page = await sourceOf("tools/mutants/CHECKLIST.md");
   const listed = [...page.matchAll(/^- \*\*Bug ([A-Z]\d+)\.\*\*/gm)].map(([, row = ""]) => row);
   const named = ALL.flatMap(({ row }) => row.match(/\b[A-HJ-Z]\d+\b/g) ?? []);
@@ -72,7 +73,7 @@ Deno.test("every known bug that a mutant or a scenario names is on the list", as
   assertEquals(new Set(listed).size, listed.length);
 });
 
-Deno.test("the tenths are all the mutants, each once; a day has its own", () => {
+Deno.test("the ten mutant shards cover each mutant once, and the daily shard advances each day", () => {
   const tenths = Array.from(
     { length: 10 },
     (_, tenth) => choose(FAMILIES, { family: null, row: null, tenth }),
@@ -84,7 +85,7 @@ Deno.test("the tenths are all the mutants, each once; a day has its own", () => 
   assertThrows(() => tenthOf("10", new Date(0)), RangeError);
 });
 
-Deno.test("mutants can be chosen by family and by row", () => {
+Deno.test("mutants can be selected by family and by bug id", () => {
   const rowsOf = (family: string | null, row: string | null) =>
     choose(FAMILIES, { family, row, tenth: null }).map((mutant) => mutant.row);
   assert(rowsOf("elections", null).every((row) => row.startsWith("E")));
@@ -122,7 +123,7 @@ async function resultOf(harness: "sim" | "test", workspace: Workspace): Promise<
   return (await kill(mutant, workspace)).kind;
 }
 
-Deno.test("a mutant is killed only by the rule that is named for it, and not in sound code", async () => {
+Deno.test("a mutant counts as killed only if it violates its named invariant and the unmutated code does not", async () => {
   assertEquals(await resultOf("sim", workspaceOf(found("I2 one vote"), NOTHING)), "killed");
   assertEquals(await resultOf("sim", workspaceOf(NOTHING)), "alive");
   assertEquals(await resultOf("sim", workspaceOf(found("I24 no stale read"))), "wrong");
@@ -137,7 +138,7 @@ Deno.test("a mutant is killed only by the rule that is named for it, and not in 
   );
 });
 
-Deno.test("a mutant that no test of its file survives loading has not been killed", async () => {
+Deno.test("a mutant counts as killed if its test fails, but not if the run times out or the file fails to load", async () => {
   const passed = { success: true, output: "a rule ... ok" };
   const failed = { success: false, output: "a rule ... FAILED\nAssertionError" };
   assertEquals(await resultOf("test", workspaceOf(passed, failed)), "killed");
@@ -150,7 +151,7 @@ Deno.test("a mutant that no test of its file survives loading has not been kille
   assertEquals(await resultOf("test", workspaceOf(passed, unloaded)), "wrong");
 });
 
-Deno.test("the results name each mutant and what became of it", () => {
+Deno.test("the Markdown report lists each mutant as killed, alive or not tried", () => {
   const verdicts = ALL.map((mutant) => ({
     mutant,
     kind: "killed" as const,

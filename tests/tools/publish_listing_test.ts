@@ -12,7 +12,7 @@ Simulating publish of @raftkv/client@0.1.0 with files:
 Success Dry run complete
 `;
 
-Deno.test("only sources and manifests are published, or the others are named", () => {
+Deno.test("straysOf lists files in a publish dry run that are not package sources or manifests", () => {
   const files = filesListed(LISTING, new URL("file:///checkout/"));
   assertEquals(files.length, 5);
   assertEquals(straysOf(files), [

@@ -36,7 +36,7 @@ async function runTool(script: string, flag: string) {
 
 for (const [task, script, ...wrong] of TOOLS) {
   Deno.test(
-    `deno task ${task} refuses flags that it cannot take, and begins nothing`,
+    `deno task ${task} exits with 2 and points to --help on an unknown or invalid flag`,
     heavy,
     async () => {
       for (const flag of ["--nonsense", ...wrong]) {
@@ -48,7 +48,7 @@ for (const [task, script, ...wrong] of TOOLS) {
     },
   );
 
-  Deno.test(`deno task ${task} has help`, heavy, async () => {
+  Deno.test(`deno task ${task} --help prints its options and exits with 0`, heavy, async () => {
     const { code, out, lines } = await runTool(script, "--help");
     assertEquals([code, lines.join("")], [0, ""]);
     assertEquals(out.includes("--"), true, out);

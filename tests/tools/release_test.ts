@@ -12,19 +12,19 @@ function changed(path: string, fields: object): Map<string, string> {
   );
 }
 
-Deno.test("a package is released after those that it imports, however the workspace lists them", () => {
+Deno.test("planRelease orders packages after their dependencies, regardless of workspace order", () => {
   const workspace = ["./cli", "./tools/links", "./server", "./storage", "./core"];
   const folders = planRelease(changed("deno.json", { workspace })).map(({ folder }) => folder);
   assertEquals(folders, ["core/", "storage/", "server/", "cli/", ""]);
 });
 
-Deno.test("a nested package is released after the one around it", () => {
+Deno.test("planRelease orders a nested package after its enclosing package", () => {
   const workspace = ["./server", "./server/embed", "./client/denokv", "./client"];
   const folders = planRelease(changed("deno.json", { workspace })).map(({ folder }) => folder);
   assertEquals(folders, ["server/", "client/", "client/denokv/", "server/embed/", ""]);
 });
 
-Deno.test("all packages have one version, and are pinned to it", () => {
+Deno.test("planRelease rejects packages with differing versions or unpinned imports", () => {
   assert(planRelease(TREE).length >= 9);
   for (const path of ["core/deno.json", "package.json"]) {
     assertThrows(() => planRelease(changed(path, { version: "0.0.1" })), RangeError, "found 0.0.1");
@@ -40,7 +40,7 @@ const UNRELEASED: ReadonlyMap<string, string> = new Map([
 ]);
 const PREPARED = new Map([...UNRELEASED, ...changesFor(UNRELEASED, "98.7.6")]);
 
-Deno.test("a prepared release states its version everywhere, and stays as it is", () => {
+Deno.test("preparing a release updates the version everywhere and is idempotent", () => {
   requirePrepared(PREPARED);
   assertEquals(planRelease(PREPARED).at(-1)?.version, "98.7.6");
   const { version } = JSON.parse(TREE.get("deno.json")!);
@@ -56,14 +56,14 @@ Deno.test("a prepared release states its version everywhere, and stays as it is"
   assertEquals(changesFor(PREPARED, "98.7.6").size, 0);
 });
 
-Deno.test("a release that calls itself unpublished or unreleased is refused", () => {
+Deno.test("requirePrepared rejects a README that says not published or a changelog that says Unreleased", () => {
   for (const path of ["sim/README.md", "CHANGELOG.md"]) {
     const tree = new Map(PREPARED).set(path, UNRELEASED.get(path)!);
     assertThrows(() => requirePrepared(tree), RangeError, path);
   }
 });
 
-Deno.test("a release needs a version that is well formed, not lower, and described", () => {
+Deno.test("changesFor rejects a malformed or lower version, and one without its own changelog section", () => {
   const refusals = {
     "v99.0.0": "such as",
     "": "such as",

@@ -7,7 +7,7 @@ import { readTree } from "../../tools/tidy/tree.ts";
 
 const TREE = readTree(new URL("../../", import.meta.url));
 
-Deno.test("no published interface extends a type of the table without showing its fields", () => {
+Deno.test("no exported interface is an empty extension of ResponseOf or TypeOf, which would hide its fields in the docs", () => {
   const lines = [...TREE].filter(([path]) => /^(?:client|core|server)\//.test(path))
     .flatMap(([, source]) => source.match(/^export interface .*\{\}$/gm) ?? []);
   assertEquals(lines.filter((line) => /(?:Response|Type)Of</.test(line)), []);

@@ -34,17 +34,17 @@ function problemsOf(rule: string): string[] {
   return problemsWith({ [RULES]: rule, "tests/vote_test.ts": "// [E-1]" });
 }
 
-Deno.test("rules with source, reason, files and tests pass", () => {
+Deno.test("the RULES.md check accepts rules that have a source, a reason, files and tests", () => {
   assertEquals(problemsWith(), []);
 });
 
-Deno.test("a rule that no test names is reported", () => {
+Deno.test("the RULES.md check reports a rule that no test cites", () => {
   assertEquals(problemsWith({ "tests/vote_test.ts": "// [E-1]\n" }), [
     `${RULES}: R-12 has no test`,
   ]);
 });
 
-Deno.test("a scenario defends the rules at its head", () => {
+Deno.test("a rule id in a scenario file's header comment counts as a test of that rule", () => {
   const tests = {
     "tests/vote_test.ts": "// [E-1]\n",
     "tests/testdata/gap.txt": "# A gap.\n# [R-12]\n",
@@ -52,20 +52,20 @@ Deno.test("a scenario defends the rules at its head", () => {
   assertEquals(problemsWith(tests), []);
 });
 
-Deno.test("a test of a rule that does not exist is reported", () => {
+Deno.test("the RULES.md check reports a test that cites an unknown rule", () => {
   assertEquals(problemsWith({ "tests/other_test.ts": "// [R-13]\n" }), [
     "tests/other_test.ts: There is no rule R-13",
   ]);
 });
 
-Deno.test("a rule names files that exist", () => {
+Deno.test("the RULES.md check reports a rule that lists no file or a missing file", () => {
   assertEquals(problemsOf("- **E-1** One. Source: §5.2. Files: `core/gone.ts`."), [
     `${RULES}: E-1 names a file that does not exist: core/gone.ts`,
   ]);
   assertEquals(problemsOf("- **E-1** One. Source: §5.2."), [`${RULES}: E-1 names no file`]);
 });
 
-Deno.test("a rule has a source, and a reason where it leaves the paper", () => {
+Deno.test("the RULES.md check reports a rule without a source, or one that departs from the Raft paper without a reason", () => {
   assertEquals(problemsOf("- **E-1** One. Files: `core/vote.ts`."), [
     `${RULES}: E-1 has no source`,
   ]);
@@ -74,16 +74,16 @@ Deno.test("a rule has a source, and a reason where it leaves the paper", () => {
   ]);
 });
 
-Deno.test("a number stands for one rule", () => {
+Deno.test("the RULES.md check reports a duplicate rule id", () => {
   const rule = "- **E-1** One. Source: §5.2. Files: `core/vote.ts`.\n";
   assertEquals(problemsOf(rule + rule), [`${RULES}: E-1 stands twice`]);
 });
 
-Deno.test("a number in a sentence, and one in these samples, names no rule", () => {
+Deno.test("the RULES.md check ignores rule ids in prose, in production code and under tests/tools", () => {
   const files = { "core/log.ts": "// [Z-1]\n", "tests/tools/a_test.ts": "// [Z-2]\n" };
   assertEquals(problemsWith({ ...files, "tests/b_test.ts": "// see [Z-3] there\n" }), []);
 });
 
-Deno.test("a tree without the document is reported", () => {
+Deno.test("the RULES.md check reports a missing RULES.md", () => {
   assertEquals(ruleProblems(new Map()).length, 1);
 });

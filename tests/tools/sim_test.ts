@@ -14,14 +14,14 @@ function marksBut(missing: string): Marks {
   return marks;
 }
 
-Deno.test("a large batch that misses any one mark names it", () => {
+Deno.test("a batch of 1,000 seeds reports each coverage mark that it never hit", () => {
   const missed = (mark: string) =>
     missedBy(SIMULATORS.replicas, { count: 1_000, marks: marksBut(mark), answered: 1e6 });
   assertEquals(missed(""), []);
   for (const mark of ALL_MARKS) assertEquals(missed(mark), [`it never came about that ${mark}`]);
 });
 
-Deno.test("a large batch in which hardly anything was answered says so", () => {
+Deno.test("a batch of 1,000 seeds is reported if too few requests got a response", () => {
   const missed = missedBy(SIMULATORS.replicas, {
     count: 1_000,
     marks: marksBut(""),
@@ -30,11 +30,11 @@ Deno.test("a large batch in which hardly anything was answered says so", () => {
   assertEquals(missed, ["only 99999 requests were answered"]);
 });
 
-Deno.test("a small batch need not come to everything", () => {
+Deno.test("a batch of under 1,000 seeds has no coverage requirement", () => {
   assertEquals(missedBy(SIMULATORS.replicas, { count: 999, marks: new Marks(), answered: 0 }), []);
 });
 
-Deno.test("a batch has a line for each seed, unless none is wanted", () => {
+Deno.test("--quiet and -q turn off the per-seed output, which is on by default", () => {
   const isQuiet = (...args: string[]) => {
     const options = parseOptions(args);
     return options.kind === "batch" ? options.quiet : options;
@@ -42,7 +42,7 @@ Deno.test("a batch has a line for each seed, unless none is wanted", () => {
   assertEquals([isQuiet(), isQuiet("--quiet"), isQuiet("-q")], [false, true, true]);
 });
 
-Deno.test("a seed is run again as asked", () => {
+Deno.test("--seed selects a replay with the given --trace, --shrink and --storm-ms", () => {
   assertEquals(parseOptions(["--seed", "17", "--trace", "--shrink", "--storm-ms", "900"]), {
     kind: "replay",
     simulator: "replicas",
@@ -54,7 +54,7 @@ Deno.test("a seed is run again as asked", () => {
   });
 });
 
-Deno.test("a batch has 200 seeds, as many as were asked for, or as many as there is time for", () => {
+Deno.test("a batch defaults to 200 seeds, and --seeds, --from and --minutes override that", () => {
   const batch = (...args: string[]) => {
     const options = parseOptions(args);
     return options.kind === "batch" ? [options.from, options.seeds, options.minutes] : options;
@@ -64,7 +64,7 @@ Deno.test("a batch has 200 seeds, as many as were asked for, or as many as there
   assertEquals(batch("--minutes", "0.5"), [1, null, 0.5]);
 });
 
-Deno.test("classes of faults are left out, or all others are", () => {
+Deno.test("--without excludes the listed fault classes, and --only excludes all others", () => {
   const limitsOf = (...args: string[]) => {
     const options = parseOptions(args);
     return options.kind === "batch" ? options.limits : options;
@@ -83,7 +83,7 @@ for (
     ...["--seed 17 --seeds 5", "--seed 17 --minutes 1", "--nodes --only drop", "--only clone"],
   ]
 ) {
-  Deno.test(`what makes no sense is refused, not run: ${args}`, () => {
+  Deno.test(`parseOptions rejects invalid arguments: ${args}`, () => {
     assertEquals(parseOptions(args.split(" ")).kind, "wrong");
   });
 }

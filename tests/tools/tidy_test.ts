@@ -20,18 +20,18 @@ Deno.test("a file of 800 lines passes and one of 801 does not", () => {
   assertEquals(pathsOf(longFiles(tree)), ["b.ts"]);
 });
 
-Deno.test("a file name says something, in snake case", () => {
+Deno.test("fileNames reports generic file names and names that are not snake case", () => {
   const names = ["core/utils.ts", "core/index.ts", "core/FileVfs.ts", "core/file-vfs.ts"];
   const tree = treeOf(Object.fromEntries([...names, "core/byte_string.ts"].map((n) => [n, ""])));
   assertEquals(pathsOf(fileNames(tree)), names);
 });
 
-Deno.test("a test stands in tests/", () => {
+Deno.test("fileNames reports a test file outside tests/", () => {
   const tree = treeOf({ "core/log_test.ts": "", "tests/core/log_test.ts": "" });
   assertEquals(pathsOf(fileNames(tree)), ["core/log_test.ts"]);
 });
 
-Deno.test("a circle of imports is found once, with its way round", () => {
+Deno.test("an import cycle is reported once, with its path", () => {
   const tree = treeOf({
     "a.ts": 'import { b } from "./b.ts";',
     "b.ts": 'export type {\n  C,\n} from "./sub/c.ts";',
@@ -43,7 +43,7 @@ Deno.test("a circle of imports is found once, with its way round", () => {
   ]);
 });
 
-Deno.test("two ways to one file are no circle", () => {
+Deno.test("diamond-shaped imports are not reported as a cycle", () => {
   const tree = treeOf({
     "a.ts": 'import "./b.ts";\nimport "./c.ts";',
     "b.ts": 'import "./d.ts";',
@@ -53,7 +53,7 @@ Deno.test("two ways to one file are no circle", () => {
   assertEquals(circles(tree), []);
 });
 
-Deno.test("an import in a comment or a string is none", () => {
+Deno.test("the import cycle check ignores imports in comments and strings", () => {
   const tree = treeOf({
     "a.ts": '/**\n * import { b } from "./b.ts";\n */\nexport const x = "./b.ts";',
     "b.ts": 'import "./a.ts";',
@@ -61,7 +61,7 @@ Deno.test("an import in a comment or a string is none", () => {
   assertEquals(circles(tree), []);
 });
 
-Deno.test("a file is alive when an export, a task, the linter or a spawn leads to it", () => {
+Deno.test("deadFiles reports only files unreachable from exports, tasks, lint plugins and URL references", () => {
   const tree = treeOf({
     "deno.json": JSON.stringify({
       name: "@x/root",
@@ -81,7 +81,7 @@ Deno.test("a file is alive when an export, a task, the linter or a spawn leads t
   assertEquals(pathsOf(deadFiles(tree)), ["core/forgotten.ts"]);
 });
 
-Deno.test("a test keeps its own helpers alive, but no production code", () => {
+Deno.test("deadFiles reports production code that only tests import, and test helpers that nothing imports", () => {
   const tree = treeOf({
     "core/a.ts": "",
     "tests/a_test.ts": 'import "../core/a.ts";\nimport "./world.ts";',
@@ -91,7 +91,7 @@ Deno.test("a test keeps its own helpers alive, but no production code", () => {
   assertEquals(pathsOf(deadFiles(tree)), ["core/a.ts", "tests/orphan.ts"]);
 });
 
-Deno.test("links of a document lead to files, folders and headings that exist", () => {
+Deno.test("deadLinks reports Markdown links to missing files and headings", () => {
   const tree = treeOf({
     "README.md":
       "[a](docs/A.md#two-words--more) [b](docs) [c](https://example.com) [d](docs/B.md)" +
@@ -104,7 +104,7 @@ Deno.test("links of a document lead to files, folders and headings that exist", 
   ]);
 });
 
-Deno.test("a document named in a comment exists; its number is enough", () => {
+Deno.test("deadLinks reports a missing document named in a comment, and accepts a numeric prefix as its name", () => {
   const tree = treeOf({
     "a.ts": "// docs/adr/0001 says why, docs/adr/0002 says how.",
     "docs/adr/0001-why.md": "",
@@ -114,7 +114,7 @@ Deno.test("a document named in a comment exists; its number is enough", () => {
   ]);
 });
 
-Deno.test("a heading named in a message or a deployment file exists", () => {
+Deno.test("deadLinks checks heading anchors named in messages and deployment files", () => {
   const tree = treeOf({
     "a.ts": 'fail("see docs/a.md#a-full-disk.");',
     "deploy/a.yml": "# docs/a.md#a-full",
@@ -125,7 +125,7 @@ Deno.test("a heading named in a message or a deployment file exists", () => {
   ]);
 });
 
-Deno.test("notes without an issue, machine paths and package hosts are found with their line", () => {
+Deno.test("bannedWords reports to-do notes without an issue, home paths and registry hosts, with line numbers", () => {
   // In parts, so that this file passes the check it tests.
   const lines = [
     `// TO${"DO"}: later`,
@@ -138,7 +138,7 @@ Deno.test("notes without an issue, machine paths and package hosts are found wit
   assertEquals(pathsOf(bannedWords(tree)), ["a.ts:1", "a.ts:3", "a.ts:5"]);
 });
 
-Deno.test("a doc comment does not begin with a question word, wherever its first line is", () => {
+Deno.test("doc comments that begin with What or How are reported", () => {
   const tree = treeOf({
     "a.ts": "/**" + " What it does. */\n/** Does it. */\n/**\n * How it does it.\n */",
     "b.ts": "/** Whether it does. */\n// What else?\n/** Says what it does. */",
@@ -146,7 +146,7 @@ Deno.test("a doc comment does not begin with a question word, wherever its first
   assertEquals(pathsOf(questioningComments(tree)), ["a.ts:1", "a.ts:3"]);
 });
 
-Deno.test("only an entry point has module documentation", () => {
+Deno.test("an @module tag is reported in any file that is not a package entry point", () => {
   const header = "/**\n * A module.\n *\n * @module\n */\n";
   const tree = treeOf({
     "a/deno.json": '{ "name": "@raftkv/a", "exports": "./mod.ts" }',
@@ -157,13 +157,13 @@ Deno.test("only an entry point has module documentation", () => {
   assertEquals(pathsOf(strayModuleTags(tree)), ["a/inner.ts"]);
 });
 
-Deno.test("only tests import files of tests/", () => {
+Deno.test("importsOfTests reports a file outside tests/ that imports from tests/", () => {
   const text = 'import "../tests/a.ts";';
   const tree = new Map([["tests/a.ts", ""], ["tests/b.ts", text], ["bench/c.ts", text]]);
   assertEquals(importsOfTests(tree).map(({ path }) => path), ["bench/c.ts"]);
 });
 
-Deno.test("a benchmark may import the harness", () => {
+Deno.test("importsOfTests allows a benchmark to import the test harness", () => {
   const path = "tests/support/harness/a.ts";
   assertEquals(importsOfTests(treeOf({ [path]: "", "bench/c.ts": `import "../${path}";` })), []);
 });

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { parseInteger } from "../../tools/whole_number.ts";
 
-Deno.test("a flag of a tool gives its number, and what is none is refused by its name", () => {
+Deno.test("parseInteger returns a flag's value or default, and throws a RangeError naming the flag for invalid input", () => {
   assertEquals(parseInteger("clients", { text: undefined, base: 64 }), 64);
   assertEquals(parseInteger("clients", { text: "0", base: 64 }), 0);
   assertEquals(parseInteger("clients", { text: "7", base: 64, min: 7 }), 7);

@@ -18,7 +18,7 @@ Deno.test("[system] actionlint finds no fault in the workflows", needs("actionli
   assertEquals(code, 0, stdout + stderr);
 });
 
-Deno.test("the workflows call tasks that exist, with the Deno of the image", () => {
+Deno.test("the workflows call only existing tasks and use the Dockerfile's Deno version", () => {
   const [, version] = /distroless-(\S+)/.exec(read("Dockerfile")) ?? [];
   const subtasks: Record<string, object> = SUBTASKS;
   for (const text of WORKFLOWS.map(read)) {
@@ -29,7 +29,7 @@ Deno.test("the workflows call tasks that exist, with the Deno of the image", () 
   }
 });
 
-Deno.test("the workflows name the versions of their runners", () => {
+Deno.test("the workflows pin their runner versions instead of using -latest", () => {
   for (const path of WORKFLOWS) assertEquals(read(path).match(/\w+-latest/g), null, path);
 });
 

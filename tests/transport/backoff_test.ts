@@ -15,7 +15,7 @@ Deno.test("the delay is random between zero and the limit", () => {
   assertEquals([backoff.nextDelayMs(), backoff.nextDelayMs(), backoff.nextDelayMs()], [0, 25, 100]);
 });
 
-Deno.test("a reset starts over, and a thousand failures do not overflow", () => {
+Deno.test("the backoff delay stays at its maximum after 2,000 failures, and reset returns it to the base", () => {
   const backoff = new Backoff(LIMITS, () => 1);
   for (let i = 0; i < 2_000; i++) backoff.nextDelayMs();
   assertEquals(backoff.nextDelayMs(), 2_000);

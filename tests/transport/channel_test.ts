@@ -34,7 +34,7 @@ function openChannel() {
 }
 
 // [R-12]
-Deno.test("a link lives while the parts of a frame arrive, and ends when they stop", async () => {
+Deno.test("a channel stays open while parts of a large frame keep arriving, and times out when they stop", async () => {
   const { handlers, timers, log } = openChannel();
   for (let part = 0; part < 10; part++) {
     handlers.onRead!();
@@ -46,7 +46,7 @@ Deno.test("a link lives while the parts of a frame arrive, and ends when they st
   assertEquals(log, ["Peer was silent for 3000 ms"]);
 });
 
-Deno.test("neither a frame that ends soon nor a receipt gets a receipt", async () => {
+Deno.test("a channel sends no progress receipt for a frame that completes quickly, or in reply to a receipt", async () => {
   const { handlers, timers, log } = openChannel();
   handlers.onRead!();
   await timers.advance(RECEIPT_DELAY_MS - 1);
@@ -59,14 +59,14 @@ Deno.test("neither a frame that ends soon nor a receipt gets a receipt", async (
   assertEquals(log, ["outbound"]);
 });
 
-Deno.test("a channel that is released within a frame leaves no timer", () => {
+Deno.test("releasing a channel in the middle of a frame leaves no pending timer", () => {
   const { channel, handlers, timers } = openChannel();
   handlers.onRead!();
   channel.release();
   assertEquals(timers.pending, 0);
 });
 
-Deno.test("the send buffer takes a full window of appends beside one that is being written", () => {
+Deno.test("the send buffer limit exceeds two full flow-control windows of appends", () => {
   const windowBytes = DEFAULT_FLOW_CONTROL.inFlightBytesMax + LIMITS.requestBytesMax;
   assertGreater(MESH_LIMITS.sendBufferBytesMax, 2 * windowBytes);
 });

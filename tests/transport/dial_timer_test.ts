@@ -17,7 +17,7 @@ async function timeoutAfter(lookupMs: number): Promise<number> {
   return passedMs;
 }
 
-Deno.test("up to ten seconds of a lookup do not count against a dial", async () => {
+Deno.test("up to ten seconds of DNS lookup do not count toward the dial timeout", async () => {
   const timeoutsMs = await Promise.all([0, 300, 5_300, Infinity].map(timeoutAfter));
   assertEquals(timeoutsMs, [2_000, 2_500, 7_500, 12_000]);
 });

@@ -7,14 +7,14 @@ import {
   parseFrame,
 } from "../../transport/frame.ts";
 
-Deno.test("a frame has the documented bytes", () => {
+Deno.test("message and ping frames encode to the documented bytes", () => {
   // CRC-32 as of zlib, most significant byte first.
   const frame = Uint8Array.of(0x21, 0x00, 0x43, 0x0c, 0x0a, 7, 8);
   assertEquals(encodeMessageFrame(Uint8Array.of(7, 8)), frame);
   assertEquals(encodePingFrame(), Uint8Array.of(0x22));
 });
 
-Deno.test("a message comes out as a view of its frame, not a copy", () => {
+Deno.test("parseFrame returns the message as a view of the frame's buffer, not a copy", () => {
   const frame = encodeMessageFrame(Uint8Array.of(7, 8));
   const parsed = parseFrame(frame);
   if (parsed.kind !== "message") throw new Error("A message was expected");
@@ -22,7 +22,7 @@ Deno.test("a message comes out as a view of its frame, not a copy", () => {
   assertEquals(parsed.message.buffer === frame.buffer, true);
 });
 
-Deno.test("the largest message passes, and one byte more does not", () => {
+Deno.test("parseFrame accepts a message of the maximum size and rejects one byte more", () => {
   assertEquals(
     parseFrame(encodeMessageFrame(new Uint8Array(LIMITS.messageBytesMax))).kind,
     "message",
@@ -35,7 +35,7 @@ Deno.test("the largest message passes, and one byte more does not", () => {
   });
 });
 
-Deno.test("of the 256 first bytes a frame may have, two are known", () => {
+Deno.test("parseFrame accepts only the type bytes 0x21 (message) and 0x22 (ping)", () => {
   // Of no bytes the checksum is 0.
   const frames = Array.from({ length: 256 }, (_, byte) => [
     parseFrame(Uint8Array.of(byte)).kind,

@@ -26,7 +26,7 @@ const FRAME: HandshakeFrame = {
 
 const ok = (frame: HandshakeFrame) => ({ ok: true as const, frame });
 
-Deno.test("the layout is the documented one", () => {
+Deno.test("encodeHandshake produces the documented byte layout", () => {
   const bytes = encodeHandshake(FRAME);
   assertEquals(bytes.length, 283);
   assertEquals(bytes.subarray(0, 8), Uint8Array.of(0x52, 0x4b, 0x56, 0x50, 1, 1, 3, 0));
@@ -41,7 +41,7 @@ Deno.test("the layout is the documented one", () => {
   assertEquals(parseHandshake(none), ok({ ...FRAME, incarnation: null }));
 });
 
-Deno.test("what is encoded is what is parsed, for every step, refusal and length of id", () => {
+Deno.test("handshake frames round-trip for every kind, refusal reason and id length", () => {
   for (const kind of HANDSHAKE_KINDS) {
     const frame = { ...FRAME, kind };
     assertEquals(parseHandshake(encodeHandshake(frame)), ok(frame));
@@ -56,7 +56,7 @@ Deno.test("what is encoded is what is parsed, for every step, refusal and length
   }
 });
 
-Deno.test("ids have 1 to 64 bytes of well-formed text", () => {
+Deno.test("isEncodableId accepts only 1 to 64 bytes of well-formed UTF-8", () => {
   assertEquals(
     ["", "x".repeat(65), "ü".repeat(33), "\ud800"].map(isEncodableId),
     [false, false, false, false],
@@ -64,7 +64,7 @@ Deno.test("ids have 1 to 64 bytes of well-formed text", () => {
   assertEquals(["x", "x".repeat(64), "ü".repeat(32)].map(isEncodableId), [true, true, true]);
 });
 
-Deno.test("every truncation and every extension is refused", () => {
+Deno.test("parseHandshake rejects a truncated frame or one with an extra byte", () => {
   const bytes = encodeHandshake(FRAME);
   for (let length = 0; length < HANDSHAKE_BYTES; length++) {
     assertEquals(parseHandshake(bytes.subarray(0, length)).ok, false);
@@ -72,7 +72,7 @@ Deno.test("every truncation and every extension is refused", () => {
   assertEquals(parseHandshake(new Uint8Array([...bytes, 0])).ok, false);
 });
 
-Deno.test("wrong magic, unknown steps, and ids with bad length, padding or UTF-8 are refused", () => {
+Deno.test("parseHandshake rejects wrong magic, unknown kinds, and ids with bad length, padding or UTF-8", () => {
   const damages: readonly (readonly [at: number, byte: number])[] = [
     [0, 0],
     [3, 0x51],
@@ -91,7 +91,7 @@ Deno.test("wrong magic, unknown steps, and ids with bad length, padding or UTF-8
   }
 });
 
-Deno.test("a refusal with an unknown code has no reason", () => {
+Deno.test("parseHandshake parses an unknown refusal code as a null reason", () => {
   const bytes = encodeHandshake({ ...FRAME, kind: "refuse", refusal: "bad_proof" });
   bytes[7] = 200;
   assertEquals(parseHandshake(bytes), ok({ ...FRAME, kind: "refuse", refusal: null }));

@@ -104,29 +104,29 @@ Deno.test("two members of one cluster connect, with a secret and without", async
   );
 });
 
-Deno.test("an acceptor of another cluster refuses", async () => {
+Deno.test("a node of another cluster rejects the handshake with wrong_cluster", async () => {
   const acceptor = identity("b", { clusterId: "staging" });
   assertEquals(await outcomes({ acceptor }), refusedByAcceptor("wrong_cluster"));
 });
 
-Deno.test("an acceptor that is not the node the dialer means refuses", async () => {
+Deno.test("a node other than the one that was dialed rejects the handshake with wrong_node", async () => {
   const acceptor = identity("c");
   assertEquals(await outcomes({ acceptor }), refusedByAcceptor("wrong_node"));
 });
 
-Deno.test("a dialer receives the host's reason to refuse it", async () => {
+Deno.test("the dialer receives the reason for which the acceptor's authorization callback rejected it", async () => {
   for (const refusal of ["not_a_member", "wrong_direction", "superseded"] as const) {
     assertEquals(await outcomes({ judge: () => refusal }), refusedByAcceptor(refusal));
   }
 });
 
-Deno.test("a dialer that was removed during the handshake is refused at its end", async () => {
+Deno.test("a dialer removed from the cluster mid-handshake is rejected with not_a_member at the last step", async () => {
   let asked = 0;
   const judge = () => asked++ === 0 ? null : "not_a_member";
   assertEquals(await outcomes({ judge }), refusedByAcceptor("not_a_member", true));
 });
 
-Deno.test("another secret, or a secret on one side only, is refused", async () => {
+Deno.test("the handshake fails with bad_proof if the secrets differ or only one side has a secret", async () => {
   const cases = [[secret, "other"], [secret, undefined], [undefined, secret]];
   for (const [a, b] of cases) {
     const dialer = identity("a", a === undefined ? {} : { secret: a });
@@ -135,7 +135,7 @@ Deno.test("another secret, or a secret on one side only, is refused", async () =
   }
 });
 
-Deno.test("an empty secret is an error of configuration, not a cluster without one", () => {
+Deno.test("an empty cluster secret throws RangeError instead of disabling authentication", () => {
   let message = "";
   try {
     peerAuthenticatorOf("");
@@ -145,7 +145,7 @@ Deno.test("an empty secret is an error of configuration, not a cluster without o
   assertEquals(message, "RangeError: Cannot use the cluster secret: It is empty");
 });
 
-Deno.test("each side learns the other's incarnation", async () => {
+Deno.test("each side of the handshake learns the other's incarnation (data directory id)", async () => {
   const [first, second] = ["1a".repeat(16), "2b".repeat(16)];
   const ids = {
     dialer: identity("a", { secret, incarnation: first }),
@@ -164,7 +164,7 @@ Deno.test("each side learns the other's incarnation", async () => {
   assertEquals(claims, [[first, run, false], [first, run, true]]);
 });
 
-Deno.test("a peer that is known by another incarnation is refused, and so is one without any", async () => {
+Deno.test("a peer with a different or missing incarnation id is rejected with other_incarnation", async () => {
   const peer = { id: "b", incarnation: "1a".repeat(16) };
   for (const own of [{ incarnation: "2b".repeat(16) }, {}]) {
     const acceptor = identity("b", own);
@@ -172,7 +172,7 @@ Deno.test("a peer that is known by another incarnation is refused, and so is one
   }
 });
 
-Deno.test("two nodes choose the newest version that both speak", async () => {
+Deno.test("the handshake picks the highest common protocol version, and fails if there is none", async () => {
   const ranges: VersionRange[] = [];
   for (let min = 1; min <= 4; min++) {
     for (let max = min; max <= 4; max++) ranges.push({ min, max });
@@ -192,7 +192,7 @@ Deno.test("two nodes choose the newest version that both speak", async () => {
   }
 });
 
-Deno.test("a recorded handshake does not open a second link where there is a secret", async () => {
+Deno.test("a replayed handshake is rejected with bad_proof when a secret is set", async () => {
   const ids = { dialer: identity("a", { secret }), acceptor: identity("b", { secret }) };
   const recorded = converse(ids);
   await recorded.acceptor.ended;
@@ -207,7 +207,7 @@ Deno.test("a recorded handshake does not open a second link where there is a sec
   assertEquals(await replay.ended, { kind: "refused_peer", refusal: "bad_proof", peer: "a" });
 });
 
-Deno.test("an acceptor's own proof, sent back, does not pass for a dialer's", async () => {
+Deno.test("an acceptor's own proof reflected back to it is rejected with bad_proof", async () => {
   const acceptor = side(
     (host) => acceptHandshake(identity("b", { secret }), () => null, host),
     (bytes) => {
@@ -227,7 +227,7 @@ Deno.test("an acceptor's own proof, sent back, does not pass for a dialer's", as
   assertEquals(await acceptor.ended, { kind: "refused_peer", refusal: "bad_proof", peer: "a" });
 });
 
-Deno.test("a change of any signed byte on the way is noticed", async () => {
+Deno.test("tampering with the versions, nonce, proof or incarnation in transit fails the handshake", async () => {
   const signed = [
     ["hello", 5], // Oldest version, and below the newest: a downgrade.
     ["hello", 6],
@@ -260,7 +260,7 @@ Deno.test("a change of any signed byte on the way is noticed", async () => {
   }
 });
 
-Deno.test("a frame that is malformed or out of turn ends the handshake", async () => {
+Deno.test("a malformed or out-of-order frame ends the handshake without a reply", async () => {
   const { dialer } = converse({});
   const hello = dialer.sent[0] ?? new Uint8Array();
   const frames: readonly (readonly [Uint8Array, string])[] = [
@@ -276,7 +276,7 @@ Deno.test("a frame that is malformed or out of turn ends the handshake", async (
   }
 });
 
-Deno.test("a hello sent twice is out of turn, even while the proof is being made", async () => {
+Deno.test("a duplicate hello is a protocol violation, even while the acceptor is still computing its proof", async () => {
   const { dialer } = converse({});
   const hello = dialer.sent[0] ?? new Uint8Array();
   const acceptor = side((host) => acceptHandshake(identity("b"), () => null, host), () => {});

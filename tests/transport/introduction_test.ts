@@ -45,7 +45,7 @@ function introduce({ mesh }: VirtualNode, rounds: Rounds): Rounds {
 }
 
 // [L-1]
-Deno.test("two nodes that are not peers hear each other's introduction, and make no link", async () => {
+Deno.test("two nodes that are not peers exchange introductions (URL and membership) without opening a link", async () => {
   const net = new VirtualNet();
   const [first, second] = ["1a".repeat(16), "2b".repeat(16)];
   const a = net.start(A, { secret: "s", incarnation: first });
@@ -61,7 +61,7 @@ Deno.test("two nodes that are not peers hear each other's introduction, and make
 });
 
 // [L-1]
-Deno.test("a node of another secret, cluster or version neither hears nor is heard", async () => {
+Deno.test("no introduction is exchanged with a node that has another secret, cluster id or protocol version", async () => {
   const strangers = [
     { secret: "other" },
     {},
@@ -115,19 +115,19 @@ async function converse(secret: string, alter = (bytes: Uint8Array) => bytes) {
 }
 
 // [L-1]
-Deno.test("an acceptor checks the dialer's proof before it reads or shows anything", async () => {
+Deno.test("an acceptor verifies the dialer's proof before it accepts or sends an introduction", async () => {
   assertEquals(await converse("s"), [1, 1]);
   assertEquals(await converse("other"), [0, 0]);
 });
 
-Deno.test("an introduction that is cut short or missing is not heard", async () => {
+Deno.test("a truncated or missing introduction payload is ignored", async () => {
   for (const kept of [0, 3, 30]) {
     const [heard] = await converse("s", (bytes) => bytes.subarray(0, HANDSHAKE_BYTES + kept));
     assertEquals(heard, 0);
   }
 });
 
-Deno.test("the proof of an introduction opens no link", async () => {
+Deno.test("an introduction's proof cannot be reused in a hello to open a link", async () => {
   const self = { ...credulous("s"), nodeId: A, prover: peerAuthenticatorOf("s") };
   const end = Promise.withResolvers<unknown>();
   const acceptor = acceptHandshake(self, () => null, {
@@ -143,7 +143,7 @@ Deno.test("the proof of an introduction opens no link", async () => {
   assertEquals(await end.promise, { kind: "refused_peer", refusal: "bad_proof", peer: "b" });
 });
 
-Deno.test("a node does not hear itself, and one without introductions keeps its link and reports nothing", async () => {
+Deno.test("introductions to the node itself or to a peer without introductions are ignored and keep the link up", async () => {
   const net = new VirtualNet();
   const [a, b] = [net.start(A), net.start(B)];
   b.mesh.setPeers([memberOf(A)]);
@@ -154,7 +154,7 @@ Deno.test("a node does not hear itself, and one without introductions keeps its 
   await closeAll(net, a, b);
 });
 
-Deno.test("a silent URL has one attempt at a time, and delays no other", async () => {
+Deno.test("an unresponsive URL gets one introduction attempt at a time and does not delay other URLs", async () => {
   const net = new VirtualNet();
   net.blackHoles.add(C);
   const [a, b] = [net.start(A), net.start(B)];
@@ -168,7 +168,7 @@ Deno.test("a silent URL has one attempt at a time, and delays no other", async (
   await closeAll(net, a, b);
 });
 
-Deno.test("a link leaves a silent URL for the one at which its peer has answered", async () => {
+Deno.test("a link switches from an unresponsive URL to the one at which the peer answered an introduction", async () => {
   const net = new VirtualNet();
   net.blackHoles.add(B);
   const [a, b] = [net.start(A), net.start(B, {}, "ws://b-moved.test/peer/v1")];

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Keepalive } from "../../transport/channel.ts";
 
-Deno.test("a link that sends nothing pings, one that sends does not", () => {
+Deno.test("Keepalive asks for a ping only if nothing was sent since the last tick", () => {
   const keepalive = new Keepalive(10);
   assertEquals(keepalive.onTick(), "ping");
   keepalive.onSent();
@@ -18,7 +18,7 @@ Deno.test("a peer is dead after too many ticks without a received frame", () => 
   assertEquals(verdicts, ["fine", "fine", "fine", "dead"]);
 });
 
-Deno.test("each received frame resets the count", () => {
+Deno.test("each received frame resets Keepalive's count of silent ticks", () => {
   const keepalive = new Keepalive(1);
   for (let i = 0; i < 5; i++) {
     assertEquals(keepalive.onTick(), "ping");

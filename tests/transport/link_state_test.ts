@@ -35,7 +35,7 @@ function* cells(): Generator<{ phase: LinkPhase; event: LinkEvent }> {
   }
 }
 
-Deno.test("every event in every phase does what the table says", () => {
+Deno.test("stepLink matches the expected transition table for every phase and event", () => {
   for (const { phase, event } of cells()) {
     const step = stepLink(phase, event);
     const cell = `${phase} ${event}`;
@@ -46,7 +46,7 @@ Deno.test("every event in every phase does what the table says", () => {
   }
 });
 
-Deno.test("every phase is reached from the first", () => {
+Deno.test("every link phase is reachable from the initial waiting phase", () => {
   const reached = new Set<LinkPhase>(["waiting"]);
   for (const phase of reached) {
     for (const event of EVENTS) reached.add(stepLink(phase, event).phase);
@@ -64,7 +64,7 @@ Deno.test("a link reports up when it opens, and down when it breaks or is replac
   }
 });
 
-Deno.test("no phase with a socket or a timer is left without dropping them, but forwards", () => {
+Deno.test("every phase change except normal connection progress first drops the link's socket and timer", () => {
   const holding: readonly LinkPhase[] = ["dialing", "greeting", "open", "waiting"];
   const forwards = ["connected", "authenticated", "dial"];
   for (const { phase, event } of cells()) {

@@ -23,7 +23,7 @@ function silentDns() {
   return { lookups, running, lookUp, giveUp };
 }
 
-Deno.test("a dial gets the answer to a lookup that earlier dials have given up", async () => {
+Deno.test("a dial reuses a pending DNS lookup that earlier dials abandoned", async () => {
   const { running, lookUp, giveUp } = silentDns();
   for (let count = 0; count < 50; count++) await giveUp("a.test");
   const found = lookUp("a.test");
@@ -31,7 +31,7 @@ Deno.test("a dial gets the answer to a lookup that earlier dials have given up",
   assertEquals([await found, running.length], [FOUND, 1]);
 });
 
-Deno.test("neither an address nor a failure is kept for a later dial", async () => {
+Deno.test("DNS results and failures are not cached for later dials", async () => {
   const { running, lookUp } = silentDns();
   for (const error of [undefined, new Error("No such name"), undefined]) {
     const found = lookUp("a.test").catch((error) => error);
@@ -40,7 +40,7 @@ Deno.test("neither an address nor a failure is kept for a later dial", async () 
   }
 });
 
-Deno.test("many silent names take a bounded number of threads, and addresses need none", async () => {
+Deno.test("concurrent DNS lookups are limited to LOOKUPS_MAX, and IP addresses bypass the limit", async () => {
   const { running, lookUp, giveUp } = silentDns();
   for (let count = 0; count < 3 * LOOKUPS_MAX; count++) await giveUp(`${count}.test`);
   const found = lookUp("wanted.test");
@@ -51,7 +51,7 @@ Deno.test("many silent names take a bounded number of threads, and addresses nee
   assertEquals(await found, FOUND);
 });
 
-Deno.test("an attempt with a lookup of its own waits only for one that is overdue", async () => {
+Deno.test("a request that does its own DNS lookup is held back only while an earlier lookup is overdue", async () => {
   const { lookups, running } = silentDns();
   let attempts = 0;
   const attempt = ({ signal }: AbortController, end: Promise<unknown>) =>
@@ -72,7 +72,7 @@ Deno.test("an attempt with a lookup of its own waits only for one that is overdu
   assertEquals(attempts, 3);
 });
 
-Deno.test("an attempt waits for DNS until a lookup has ended that is no older than its own", async () => {
+Deno.test("isAwaitedBy reports a request as waiting for DNS until a lookup at least as new as the request ends", async () => {
   const { lookups, running, lookUp } = silentDns();
   const older = lookUp("a.test");
   const { signal } = new AbortController();
@@ -86,7 +86,7 @@ Deno.test("an attempt waits for DNS until a lookup has ended that is no older th
   await Promise.all([older, attempt]);
 });
 
-Deno.test("the permission for a name and a port is enough to dial them", async () => {
+Deno.test("--allow-net=host:port is enough for connectTcp to dial that host name", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   const stdin = `
@@ -98,7 +98,7 @@ Deno.test("the permission for a name and a port is enough to dial them", async (
   assertEquals(await runOrThrow(Deno.execPath(), args, { stdin }), `${port}\n`);
 });
 
-Deno.test("a link reports each failure of DNS once, also if they take turns", async () => {
+Deno.test("a link reports each distinct DNS failure once, even when two failures alternate", async () => {
   const net = new VirtualNet();
   const a = net.start(A);
   net.blackHoles.add(B);

@@ -45,7 +45,7 @@ Deno.test("of each pair only the node with the smaller id dials, so there is one
   await closeAll(net, a, b);
 });
 
-Deno.test("a peer with another data directory is refused by dialer and acceptor", async () => {
+Deno.test("a peer whose data directory was replaced gets no link, whether it dials or is dialed", async () => {
   const [first, second] = ["1a".repeat(16), "2b".repeat(16)];
   for (const [wiped, other] of [[A, B], [B, A]] as const) {
     const net = new VirtualNet();
@@ -71,7 +71,7 @@ Deno.test("a peer with another data directory is refused by dialer and acceptor"
 });
 
 // [M-10]
-Deno.test("a node keeps to the directory that it has met, until it is told of another", async () => {
+Deno.test("a node pins the first incarnation id it sees for a peer until setPeers gives another", async () => {
   const [first, second] = ["1a".repeat(16), "2b".repeat(16)];
   for (const [wiped, other] of [[A, B], [B, A]] as const) {
     const net = new VirtualNet();
@@ -94,7 +94,7 @@ Deno.test("a node keeps to the directory that it has met, until it is told of an
   }
 });
 
-Deno.test("a link ends when its peer turns out to have another data directory", async () => {
+Deno.test("an open link closes when setPeers gives a different incarnation id for the peer", async () => {
   const net = new VirtualNet();
   const a = net.start(A);
   const b = net.start(B, { incarnation: "2b".repeat(16) });
@@ -125,7 +125,7 @@ Deno.test("an unreachable peer is dialed with growing delays, and reported once"
   await closeAll(net, a);
 });
 
-Deno.test("an invalid address is a failed attempt", async () => {
+Deno.test("an invalid peer URL is reported as a failed dial instead of throwing", async () => {
   const timers = new VirtualNet().timers;
   const log = new EventLog();
   const mesh = openMesh({ clusterId: "test", nodeId: A, events: log, random: () => 0.5, timers });
@@ -137,7 +137,7 @@ Deno.test("an invalid address is a failed attempt", async () => {
   assertEquals(timers.pending, 0);
 });
 
-Deno.test("a link that was open for a while starts its backoff over, one that was not does not", async () => {
+Deno.test("the reconnect backoff resets only after a link has stayed open for a while", async () => {
   const { net, a, b } = await linkedPair();
   const breakAfter = async (openMs: number) => {
     await net.timers.advance(openMs);
@@ -154,14 +154,14 @@ Deno.test("a link that was open for a while starts its backoff over, one that wa
   await closeAll(net, a, b);
 });
 
-Deno.test("a quiet link between two living peers stays up for good", async () => {
+Deno.test("an idle link between two live peers stays up for an hour", async () => {
   const { net, a, b } = await linkedPair();
   await net.timers.advance(3_600_000);
   assertEquals([a.log.changes, b.log.changes], [["up b"], ["up a"]]);
   await closeAll(net, a, b);
 });
 
-Deno.test("a peer whose machine fails is detected by its silence, at both ends", async () => {
+Deno.test("both ends close a link after 3 s without any frame from the peer", async () => {
   const { net, a, b } = await linkedPair();
   const [link] = net.dials;
   if (link === undefined) throw new Error("A link was expected");
@@ -195,7 +195,7 @@ Deno.test("a peer that connects again replaces its old link", async () => {
   await closeAll(net, a, b);
 });
 
-Deno.test("an old attempt does not replace a newer link", async () => {
+Deno.test("an older handshake that finishes late does not replace a newer link", async () => {
   const net = new VirtualNet();
   const b = net.start(B);
   b.mesh.setPeers([memberOf(A)]);
@@ -211,7 +211,7 @@ Deno.test("an old attempt does not replace a newer link", async () => {
   await closeAll(net, b);
 });
 
-Deno.test("a host that removes a peer in response to a report gets no further one of it", async () => {
+Deno.test("removing a peer inside onPeerDown suppresses further events for that peer", async () => {
   const { net, a, b } = await linkedPair();
   const { onPeerDown } = b.log;
   b.log.onPeerDown = (peer, reason) => {
@@ -224,7 +224,7 @@ Deno.test("a host that removes a peer in response to a report gets no further on
   await closeAll(net, a, b);
 });
 
-Deno.test("a refusal is reported once however often it is repeated, and again when it changes", async () => {
+Deno.test("a repeated handshake rejection is reported once, and again when its reason changes", async () => {
   const net = new VirtualNet();
   const a = net.start(A);
   let b = net.start(B, { clusterId: "other" });
@@ -238,7 +238,7 @@ Deno.test("a refusal is reported once however often it is repeated, and again wh
   await closeAll(net, a, b);
 });
 
-Deno.test("a stranger receives the reason of its refusal, and the host gets no report", async () => {
+Deno.test("a rejected dialer is sent the reason, and the acceptor emits no peer event", async () => {
   const net = new VirtualNet();
   const [b, c] = [net.start(B), net.start(C)];
   c.mesh.setPeers([memberOf(B)]);
@@ -269,7 +269,7 @@ Deno.test("a stranger receives the reason of its refusal, and the host gets no r
   await closeAll(net, b, c);
 });
 
-Deno.test("a dialer that sends nothing, too little or invalid frames is disconnected in time", async () => {
+Deno.test("a dialer that sends a truncated hello is disconnected at once, and a stalled one at the handshake timeout", async () => {
   const net = new VirtualNet();
   const b = net.start(B);
   b.mesh.setPeers([memberOf(A)]);
@@ -296,7 +296,7 @@ Deno.test("a peer that accepts and then sends nothing is dialed again after the 
   await closeAll(net, a);
 });
 
-Deno.test("many silent sockets keep no peer from connecting", async () => {
+Deno.test("1,000 idle inbound sockets do not prevent a real peer from connecting", async () => {
   const net = new VirtualNet();
   const b = net.start(B);
   b.mesh.setPeers([memberOf(A)]);
@@ -311,7 +311,7 @@ Deno.test("many silent sockets keep no peer from connecting", async () => {
   assertEquals(flood.filter((socket) => !socket.isClosed).length, 0);
 });
 
-Deno.test("a malformed frame ends the link with its reason, and the link comes back", async () => {
+Deno.test("a malformed frame closes the link with a reason, and the link reconnects", async () => {
   const { net, a, b } = await linkedPair();
   net.dials[0]?.near.send(Uint8Array.of(0x99, 1));
   await net.timers.advance(1_000);
@@ -320,7 +320,7 @@ Deno.test("a malformed frame ends the link with its reason, and the link comes b
   await closeAll(net, a, b);
 });
 
-Deno.test("a message beyond the send buffer is dropped and counted, and the link stays", async () => {
+Deno.test("a message that overflows the send buffer is dropped and counted, and the link stays open", async () => {
   const { net, a, b } = await linkedPair();
   const socket = net.dials[0]?.near;
   if (socket === undefined) throw new Error("A link was expected");
@@ -341,7 +341,7 @@ Deno.test("a peer that moved is dialed at its new address once the old link brea
   await closeAll(net, a, b);
 });
 
-Deno.test("a mesh can be closed in any phase, and nothing is left of it", async () => {
+Deno.test("closing a mesh at any stage of connecting closes all its sockets and emits no more events", async () => {
   for (const steps of [0, 1, 2, 3, 4, 5, 6, 8, 12]) {
     const net = new VirtualNet();
     const [a, b] = [net.start(A), net.start(B)];
@@ -359,7 +359,7 @@ Deno.test("a mesh can be closed in any phase, and nothing is left of it", async 
   }
 });
 
-Deno.test("a mesh whose peer does not answer the closing handshake closes all the same", async () => {
+Deno.test("mesh.close finishes after its timeout if the peer ignores the closing handshake", async () => {
   const { net, a, b } = await linkedPair();
   for (const { near, far } of net.dials) {
     near.isSilent = true;
@@ -375,7 +375,7 @@ Deno.test("a mesh whose peer does not answer the closing handshake closes all th
   await closeAll(net, b);
 });
 
-Deno.test("an id that does not fit into the handshake is refused before anything is dialed", () => {
+Deno.test("openMesh and setPeers throw RangeError for an empty or over-long id", () => {
   const options = { clusterId: "test", nodeId: A, events: new EventLog(), random: () => 0.5 };
   const complaint = (body: () => void): string => {
     try {

@@ -7,7 +7,7 @@ import { memberOf, settle, VirtualNet } from "./virtual.ts";
 /** A peer that was dialed in vain until now, and came up elsewhere. */
 const MOVED = "ws://b-moved.test/peer/v1";
 
-Deno.test("a peer is looked for at each of its addresses in turn, the agreed one first", async () => {
+Deno.test("a peer is dialed at its configured URL first, then at each of its otherUrls", async () => {
   const net = new VirtualNet();
   const a = net.start(A);
   const b = net.start(B, {}, MOVED);
@@ -19,7 +19,7 @@ Deno.test("a peer is looked for at each of its addresses in turn, the agreed one
   await closeAll(net, a, b);
 });
 
-Deno.test("a node with a new URL dials, even with the larger id", async () => {
+Deno.test("a node whose new URL the peer does not know dials the peer, even though it has the larger id", async () => {
   const net = new VirtualNet();
   const a = net.start(A);
   const b = net.start(B, {}, MOVED);
@@ -45,7 +45,7 @@ Deno.test("a node with a new URL dials, even with the larger id", async () => {
   await closeAll(net, a, b);
 });
 
-Deno.test("two crossing attempts make one link, and no failure is reported", async () => {
+Deno.test("two nodes that dial each other at the same time end up with one stable link", async () => {
   for (let steps = 0; steps < 40; steps++) {
     const net = new VirtualNet();
     const [a, b] = [net.start(A), net.start(B)];
@@ -60,7 +60,7 @@ Deno.test("two crossing attempts make one link, and no failure is reported", asy
   }
 });
 
-Deno.test("a peer that must be dialed gets no link by dialing, nor at another address", async () => {
+Deno.test("a peer marked mustBeDialed gets a link only by being dialed at its configured URL", async () => {
   const net = new VirtualNet();
   const a = net.start(A, {}, "ws://elsewhere.test/peer/v1");
   const b = net.start(B);

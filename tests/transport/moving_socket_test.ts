@@ -115,7 +115,7 @@ function run(link: Link, steps: readonly (readonly [string, number])[]): number 
   return oldCount;
 }
 
-Deno.test("a link loses and reorders no frame, and ends up on a connection newer than the last change", () => {
+Deno.test("MovingSocket loses and reorders no frame across renew calls, and ends up on a new connection", () => {
   fc.assert(
     fc.property(STEPS, (steps) => {
       const link = new Link();
@@ -129,7 +129,7 @@ Deno.test("a link loses and reorders no frame, and ends up on a connection newer
   );
 });
 
-Deno.test("a link that either side ends during a move leaves no connection open", () => {
+Deno.test("closing either side of a MovingSocket while it switches connections leaves no connection open", () => {
   const ways = fc.constantFrom("close" as const, "terminate" as const);
   fc.assert(
     fc.property(STEPS, fc.nat(1), ways, (steps, side, way) => {
@@ -143,7 +143,7 @@ Deno.test("a link that either side ends during a move leaves no connection open"
   );
 });
 
-Deno.test("a link stays on its connection if the new one fails", () => {
+Deno.test("MovingSocket keeps its old connection if the new one fails", () => {
   const link = new Link();
   link.isReachable = false;
   run(link, [["renew", 1], ["send", 0], ["send", 1]]);
@@ -152,7 +152,7 @@ Deno.test("a link stays on its connection if the new one fails", () => {
   assertEquals(link.received, [[0], [0]]);
 });
 
-Deno.test("a dialer that floods the new connection and never leaves the old one loses the link", () => {
+Deno.test("MovingSocket closes the link if the dialer floods the new connection without leaving the old one", () => {
   const link = new Link();
   const next = new End();
   link.sides[1].moveTo(next);

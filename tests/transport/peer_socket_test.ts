@@ -33,7 +33,7 @@ class FakeWebSocket implements WebSocketLike {
   }
 }
 
-Deno.test("a socket that reports its end twice ends once", () => {
+Deno.test("onClose is called once even if the WebSocket fires two close events", () => {
   const webSocket = new FakeWebSocket();
   const reasons: string[] = [];
   peerSocketOf(webSocket).listen({ ...IGNORE_EVENTS, onClose: (reason) => reasons.push(reason) });
@@ -42,7 +42,7 @@ Deno.test("a socket that reports its end twice ends once", () => {
   assertEquals(reasons, ["Connection closed (1001)"]);
 });
 
-Deno.test("a socket that ends after an error names it", () => {
+Deno.test("onClose reports the message of a preceding WebSocket error event", () => {
   const webSocket = new FakeWebSocket();
   const reasons: string[] = [];
   peerSocketOf(webSocket).listen({ ...IGNORE_EVENTS, onClose: (reason) => reasons.push(reason) });
@@ -51,13 +51,13 @@ Deno.test("a socket that ends after an error names it", () => {
   assertEquals(reasons, ["Connection failed: Unexpected EOF"]);
 });
 
-Deno.test("a socket without terminate is closed instead", () => {
+Deno.test("terminate falls back to close on a WebSocket that has no terminate method", () => {
   const webSocket = new FakeWebSocket();
   peerSocketOf(webSocket).terminate();
   assertEquals(webSocket.closeCalls, 1);
 });
 
-Deno.test("a socket that is closed before it is open closes once it is", () => {
+Deno.test("closing a WebSocket that is still connecting is deferred until it opens", () => {
   for (const end of ["close", "terminate"] as const) {
     const webSocket = new FakeWebSocket();
     webSocket.readyState = 0;

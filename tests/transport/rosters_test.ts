@@ -54,7 +54,7 @@ async function converse(
   return { end: "refusal" in result! ? result.refusal : result!.kind, shown, rostersSent };
 }
 
-Deno.test("nodes of two stores see each other's rosters, also under different cluster ids", async () => {
+Deno.test("nodes of different clusters exchange member lists in the handshake, with equal or different cluster ids", async () => {
   const shown = ["a of c", "b of c"];
   assertEquals(await converse({}), { end: "other_incarnation", shown, rostersSent: 2 });
   assertEquals(
@@ -63,27 +63,27 @@ Deno.test("nodes of two stores see each other's rosters, also under different cl
   );
 });
 
-Deno.test("a peer of version 3 gets no roster", async () => {
+Deno.test("no member list is exchanged with a peer of protocol version 3", async () => {
   const old = { versions: { min: 2, max: 3 } };
   for (const given of [{ a: old }, { b: old }]) {
     assertEquals(await converse(given), { end: "done", shown: [], rostersSent: 0 });
   }
 });
 
-Deno.test("a node without the secret gets no roster, and its own is not read", async () => {
+Deno.test("a node with the wrong secret is sent no member list, and its own list is ignored", async () => {
   const prover = { ...peerAuthenticatorOf("other"), verify: () => Promise.resolve(true) };
   assertEquals(await converse({ a: { prover } }), { end: "bad_proof", shown: [], rostersSent: 1 });
   assertEquals(await converse({ b: { prover } }), { end: "bad_proof", shown: [], rostersSent: 0 });
 });
 
-Deno.test("the proof covers the acceptor's cluster, and a malformed roster makes no link", async () => {
+Deno.test("a tampered cluster id stops the exchange of member lists, and a truncated list fails the handshake", async () => {
   const asClusterC = (bytes: Uint8Array) => bytes.with(9, "c".charCodeAt(0));
   assertEquals((await converse({ b: { clusterId: "d" } }, asClusterC)).rostersSent, 0);
   const { end, shown } = await converse({}, (bytes) => bytes.subarray(0, HANDSHAKE_BYTES + 3));
   assertEquals([end, shown], ["other_incarnation", []]);
 });
 
-Deno.test("an open link closes when the oldest accepted version passes its own", async () => {
+Deno.test("closeOutdated closes a link whose protocol version is below the new minimum", async () => {
   const net = new VirtualNet();
   let versionMin = PROTOCOL_VERSIONS.max;
   const [a, b] = [net.start(A, { versionMin: () => versionMin }), net.start(B)];

@@ -5,7 +5,7 @@ import { MESH_LIMITS } from "@raftkv/transport";
 import { A, B, closeAll, linkedPair } from "./linked_pair.ts";
 import { memberOf, VirtualNet } from "./virtual.ts";
 
-Deno.test("of two processes with one id only the later one gets a report", async () => {
+Deno.test("of two processes with the same node id, only the later one gets onRunsTwice and the first keeps its link", async () => {
   const { net, a, b } = await linkedPair();
   const copy = net.start(A);
   copy.mesh.setPeers([memberOf(B)]);
@@ -16,7 +16,7 @@ Deno.test("of two processes with one id only the later one gets a report", async
   await closeAll(net, a, copy, b);
 });
 
-Deno.test("a copy gets no link, not even for a moment, while the original dials again", async () => {
+Deno.test("a second process with the same node id never gets a link while the original is running", async () => {
   const { net, a, b } = await linkedPair();
   const copy = net.start(A);
   copy.mesh.setPeers([memberOf(B)]);
@@ -25,7 +25,7 @@ Deno.test("a copy gets no link, not even for a moment, while the original dials 
   await closeAll(net, a, copy, b);
 });
 
-Deno.test("a copy does not take over a link that the peer has dialled", async () => {
+Deno.test("a second process with the same node id does not take over a link that the peer dialed", async () => {
   const net = new VirtualNet();
   const [a, b] = [net.start(A), net.start(B)];
   a.mesh.setPeers([{ ...memberOf(B), url: "http://elsewhere" }]);
@@ -39,7 +39,7 @@ Deno.test("a copy does not take over a link that the peer has dialled", async ()
   await closeAll(net, a, copy, b);
 });
 
-Deno.test("a node that returns from a power cut gets the link that its peer still holds", async () => {
+Deno.test("a node restarted after a power cut replaces the stale link that its peer still holds", async () => {
   const { net, a, b } = await linkedPair();
   net.dials[0]!.near.isSilent = true;
   a.mesh.setPeers([]);
@@ -51,7 +51,7 @@ Deno.test("a node that returns from a power cut gets the link that its peer stil
   await closeAll(net, a, again, b);
 });
 
-Deno.test("a node that restarts often is no duplicate", async () => {
+Deno.test("a node that restarts repeatedly is not reported as running twice", async () => {
   const { net, a, b } = await linkedPair();
   let last = a;
   for (let start = 0; start < 5; start++) {

@@ -57,7 +57,7 @@ Deno.test("a dialed socket turns Nagle's algorithm off", async () => {
 });
 
 for (const [role, victim, survivor] of [["acceptor", B, A], ["dialer", A, B]] as const) {
-  const name = `a killed ${role} is detected by its socket, not by its silence`;
+  const name = `a killed ${role} is detected by the socket closing, not by the keepalive timeout`;
   Deno.test(name, unlessWindows("closeAtKill"), async () => {
     const log = new EventLog();
     const node = await startNode(survivor, { events: log });
@@ -85,7 +85,7 @@ for (const [role, victim, survivor] of [["acceptor", B, A], ["dialer", A, B]] as
   });
 }
 
-Deno.test("a link comes back by itself after its acceptor has restarted on the same port", async () => {
+Deno.test("a link reconnects automatically after the accepting node restarts on the same port", async () => {
   using ports = new Ports();
   const { a, b } = await linkedPair(ports.numbers[0]);
   await b.close();
@@ -102,7 +102,7 @@ Deno.test("a link comes back by itself after its acceptor has restarted on the s
 });
 
 for (const [name, listen] of [["native", listenNative], ["ws", listenWs]] as const) {
-  Deno.test(`an oversize frame ends the link and nothing else (${name} listener)`, async () => {
+  Deno.test(`an oversize frame closes the link without being delivered, and the link reconnects (${name} listener)`, async () => {
     const [aLog, bLog] = [new EventLog(), new EventLog()];
     const a = await startNode(A, { events: aLog, listen });
     const b = await startNode(B, { events: bLog, listen });
@@ -124,7 +124,7 @@ for (const [name, listen] of [["native", listenNative], ["ws", listenWs]] as con
     await b.close();
   });
 
-  Deno.test(`text, an empty frame, and a truncated hello end the connection (${name} listener)`, async () => {
+  Deno.test(`a text frame, an empty frame or a truncated hello closes the connection (${name} listener)`, async () => {
     const log = new EventLog();
     const node = await startNode(B, { events: log, listen });
     for (const nonsense of ["GET / HTTP/1.1", new Uint8Array(), new Uint8Array(266)]) {
@@ -139,7 +139,7 @@ for (const [name, listen] of [["native", listenNative], ["ws", listenWs]] as con
   });
 }
 
-Deno.test("nodes with different secrets do not connect, and the dialer's host gets the reason", async () => {
+Deno.test("nodes with different secrets do not connect, and the dialer reports bad_proof", async () => {
   const [aLog, bLog] = [new EventLog(), new EventLog()];
   const a = await startNode(A, { events: aLog, secret: "one" });
   const b = await startNode(B, { events: bLog, secret: "two" });
@@ -151,7 +151,7 @@ Deno.test("nodes with different secrets do not connect, and the dialer's host ge
   await b.close();
 });
 
-Deno.test("a dialer of an address without a listener gets the reason", async () => {
+Deno.test("dialing an HTTP server that has no peer endpoint reports its 404 as the failure reason", async () => {
   const server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
     () => new Response("no such page", { status: 404 }),

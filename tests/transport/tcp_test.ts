@@ -38,12 +38,16 @@ async function dial(place: number, { isPermitted = false } = {}): Promise<string
   return (await runOrThrow("unshare", args, { stdin })).trimEnd();
 }
 
-Deno.test("[system] the permission for a name reaches its first address", NEEDS, async () => {
-  assertEquals(await dial(0), "connected");
-});
+Deno.test(
+  "[system] --allow-net for a host name lets connectTcp reach the name's first address",
+  NEEDS,
+  async () => {
+    assertEquals(await dial(0), "connected");
+  },
+);
 
 Deno.test(
-  "[system] a failed dial names the addresses that the permission does not cover",
+  "[system] a failed dial lists the resolved addresses that --allow-net does not cover",
   NEEDS,
   async () => {
     assertMatch(
@@ -54,7 +58,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a dial goes on to a later address that the permission covers",
+  "[system] connectTcp falls back to a later resolved address that --allow-net covers",
   NEEDS,
   async () => {
     assertEquals(await dial(2, { isPermitted: true }), "connected");

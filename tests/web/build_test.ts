@@ -27,7 +27,7 @@ const LOADED_ON_DEMAND = ["editor.js", "seed.js", "rules.json", "licenses.txt"];
 
 for (const [page, { kilobytes, packages }] of Object.entries(EXPECTED)) {
   Deno.test(
-    `[system] the ${page} loads less than ${kilobytes} KB, and has licence notices`,
+    `[system] the ${page} initially loads less than ${kilobytes} KB gzipped, and includes licence notices`,
     slow,
     async () => {
       const files = await PAGES.get(page)!();

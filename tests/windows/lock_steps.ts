@@ -43,23 +43,27 @@ export async function lockSteps(t: Deno.TestContext, wine: Wine): Promise<void> 
 
   for (const command of ["lock a", "elect a b"]) {
     const line = `deno task raftkv ${command} --ttl 60 -- .\\job.cmd`;
-    await step(`a loss ends the program of a .cmd file: ${command}`, line, lose);
+    await step(`losing the lock kills a program started from a .cmd file: ${command}`, line, lose);
   }
   const lock = "lock a --ttl 60 -- deno run job.js";
   const restricted = `deno run -A ${WITHOUT_TASKKILL} cli/main.ts ${lock}`;
-  await step("a loss ends the program without taskkill", restricted, lose);
+  await step("losing the lock kills the program even without taskkill", restricted, lose);
   const line = `deno task raftkv ${lock}`;
-  await step("the first Ctrl-C leaves the clean-up under the lock", line, async (holder) => {
-    await interrupt(holder);
-    await holder.write("\n");
-    assertEquals(await holder.exitCode(), 42);
-  });
-  await step("a second Ctrl-C ends the clean-up", line, async (holder) => {
+  await step(
+    "after the first Ctrl-C the lock is held while the program cleans up",
+    line,
+    async (holder) => {
+      await interrupt(holder);
+      await holder.write("\n");
+      assertEquals(await holder.exitCode(), 42);
+    },
+  );
+  await step("a second Ctrl-C kills the program during its clean-up", line, async (holder) => {
     await interrupt(holder);
     holder.pressCtrlC();
     assertEquals(await holder.exitCode(), 1);
   });
-  await step("a loss ends the clean-up", line, async (holder) => {
+  await step("losing the lock kills the program during its clean-up", line, async (holder) => {
     await interrupt(holder);
     await lose(holder);
   });

@@ -52,7 +52,7 @@ async function forget({ kv }: TestNode): Promise<number> {
 }
 
 Deno.test(
-  "just below the limit, the undo of a deletion works after the compaction",
+  "the undo command of del --prefix still works after compaction if the change just fits the history limit",
   heavy,
   () =>
     withNode(async (node) => {
@@ -66,7 +66,7 @@ Deno.test(
     }, SMALL),
 );
 
-Deno.test("just above the limit, a person is asked, and a script deletes without an undo", () =>
+Deno.test("del --prefix above the history limit prompts on a terminal, and deletes without an undo in a script", () =>
   withNode(async (node) => {
     const { kv, command } = node;
     await fill(kv, ABOVE);
@@ -84,7 +84,7 @@ Deno.test("just above the limit, a person is asked, and a script deletes without
     assertEquals(await compacted(node), Number(/revision (\d+)/.exec(deleted.stdout)![1]));
   }, SMALL));
 
-Deno.test("--yes, --json and the answer yes delete what the history cannot keep", () =>
+Deno.test("a del --prefix too large to undo proceeds with --yes, with --json, or after typing yes", () =>
   withNode(async ({ kv, command }) => {
     for (const [flag, stdin] of [[" --yes", ""], [" --json", ""], ["", "yes\n"]] as const) {
       await fill(kv, 10);
@@ -96,7 +96,7 @@ Deno.test("--yes, --json and the answer yes delete what the history cannot keep"
     }
   }, { "history-bytes-max": "5000" }));
 
-Deno.test("a deletion that fits asks nothing, and counts the keys that its undo may skip", () =>
+Deno.test("an undoable del --prefix does not prompt, and reports how many TTL keys its undo may skip", () =>
   withNode(async ({ kv, command }) => {
     await fill(kv, 2);
     await kv.put("a/ttl", 1, { ttl: 600 });
@@ -114,7 +114,7 @@ Deno.test("a deletion that fits asks nothing, and counts the keys that its undo 
     ]);
   }));
 
-Deno.test("the history of a nearly full store is smaller, and a full store may refuse the undo", () =>
+Deno.test("del --prefix warns that it cannot be undone when the store is nearly full or full", () =>
   withNode(async (node) => {
     const { kv, command } = node;
     await fill(kv, 150);
@@ -130,7 +130,7 @@ Deno.test("the history of a nearly full store is smaller, and a full store may r
   }, { "quota-bytes": "1MiB" }));
 
 Deno.test(
-  "[system] a deletion that the halving of the history takes along offers no undo",
+  "[system] del --prefix prints no undo command if trimming the history by half has discarded the change",
   slow,
   () =>
     withNode(async (node) => {
@@ -147,7 +147,7 @@ Deno.test(
 
 for (const count of [BELOW, ABOVE]) {
   Deno.test(
-    `[system] a rollback that deletes ${count} keys offers an undo only if it works`,
+    `[system] a rollback that deletes ${count} keys prints an undo command only if the history can hold the change`,
     slow,
     () =>
       withNode(async (node) => {
@@ -167,7 +167,7 @@ for (const count of [BELOW, ABOVE]) {
   );
 
   Deno.test(
-    `[system] an import that overwrites ${count} keys asks only if no rollback can undo it`,
+    `[system] an import that overwrites ${count} keys prompts only if it is too large to roll back`,
     slow,
     () =>
       withNode(async (node) => {
@@ -193,7 +193,7 @@ for (const count of [BELOW, ABOVE]) {
   );
 }
 
-Deno.test("a rollback that pushes out the revision that it reads promises no resumption", () =>
+Deno.test("a rollback that will compact away its own target revision warns that it must not be interrupted", () =>
   withNode(async ({ kv, command }) => {
     const { revision } = await kv.put("other", 1);
     await fill(kv, 3 * 128, "v");
@@ -206,7 +206,7 @@ Deno.test("a rollback that pushes out the revision that it reads promises no res
     assertEquals(await kv.count({ prefix: "a/" }), 3 * 128);
   }, { "history-revisions-max": "20" }));
 
-Deno.test("an import of more transactions than the history has revisions asks", () =>
+Deno.test("import prompts if it needs more transactions than --history-revisions-max retains", () =>
   withNode(async ({ command }) => {
     const files = { few: fileOf(128, "v"), many: fileOf(6 * 128, "v") };
     const given = { isTerminal: true, stdin: "no\n", files };
@@ -216,7 +216,7 @@ Deno.test("an import of more transactions than the history has revisions asks", 
   }, { "history-revisions-max": "5" }));
 
 Deno.test(
-  "[system] an import of a pipe warns before its end",
+  "[system] import from a pipe warns about the history limit before the input ends",
   slow,
   () =>
     withNode(async ({ kv, env }) => {
@@ -231,37 +231,45 @@ Deno.test(
     }, SMALL),
 );
 
-Deno.test("[system] the warning names the newest scheduled backup", slow, async () => {
-  using directory = new TemporaryDirectory();
-  const settings = { data: `${directory.path}/data`, "backup-dir": `${directory.path}/backups` };
-  await withNode(async ({ kv, command }) => {
-    await fill(kv, ABOVE);
-    await until("a backup", async () => (await kv.status()).backups?.last);
-    assertMatch(
-      (await command("del --prefix a/")).stderr,
-      /newest backup is on n1, of revision \d/,
-    );
-  }, { ...SMALL, ...settings });
-});
-
-Deno.test("[system] the leader's limits decide, whichever node is asked", slow, async () => {
-  await using cluster = await Cluster.start();
-  const [small, other] = cluster.nodes;
-  await small!.stop();
-  small!.start(["--history-bytes-max", "1000000"]);
-  await until("the small node to lead", () => other!.client.moveLeader(small!.id));
-  await using client = connect({ endpoints: [other!.url], discover: false, timeoutMs: 60_000 });
-  await fill(client, ABOVE);
-  await until(
-    "its limits",
-    async () => (await client.describeNode()).history?.retention.bytesMax === 1e6,
-  );
-  const deleted = await raftkv(["del", "--prefix", "a/", "--node", other!.url]);
-  assertStringIncludes(deleted.stderr, LOST);
-});
+Deno.test(
+  "[system] the warning that a deletion cannot be undone names the newest scheduled backup",
+  slow,
+  async () => {
+    using directory = new TemporaryDirectory();
+    const settings = { data: `${directory.path}/data`, "backup-dir": `${directory.path}/backups` };
+    await withNode(async ({ kv, command }) => {
+      await fill(kv, ABOVE);
+      await until("a backup", async () => (await kv.status()).backups?.last);
+      assertMatch(
+        (await command("del --prefix a/")).stderr,
+        /newest backup is on n1, of revision \d/,
+      );
+    }, { ...SMALL, ...settings });
+  },
+);
 
 Deno.test(
-  "[system] nodes that do not report their limits get no promise",
+  "[system] del --prefix uses the leader's history limit for its undo warning, even when connected to a follower",
+  slow,
+  async () => {
+    await using cluster = await Cluster.start();
+    const [small, other] = cluster.nodes;
+    await small!.stop();
+    small!.start(["--history-bytes-max", "1000000"]);
+    await until("the small node to lead", () => other!.client.moveLeader(small!.id));
+    await using client = connect({ endpoints: [other!.url], discover: false, timeoutMs: 60_000 });
+    await fill(client, ABOVE);
+    await until(
+      "its limits",
+      async () => (await client.describeNode()).history?.retention.bytesMax === 1e6,
+    );
+    const deleted = await raftkv(["del", "--prefix", "a/", "--node", other!.url]);
+    assertStringIncludes(deleted.stderr, LOST);
+  },
+);
+
+Deno.test(
+  "[system] del --prefix warns that an undo may fail if the nodes are too old to report their history limits",
   needs(historyOf(THIRD_RELEASE)),
   () =>
     withRelease(THIRD_RELEASE, async ({ main }) => {
@@ -274,7 +282,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a token that may only write deletes, and is offered no undo", () =>
+Deno.test("del --prefix succeeds with a write-only token and prints no undo command", () =>
   withNode(async ({ kv, env }) => {
     const { auth } = kv as Client;
     await fill(kv, 2);

@@ -23,7 +23,7 @@ const BREAKAGES: Readonly<Record<string, Breakage>> = {
 /** A command of each kind. Every attempt starts a node, so the others are left to the slow tests. */
 const SAMPLE = ["put", "list", "lock", "sync", "health", "token create", "auth enable", "proxy"];
 
-Deno.test("every command has a case with broken streams", async () => {
+Deno.test("every command has a test case for closed or full output streams", async () => {
   const leaves = walk(await loadCommands()).filter(({ command }) => !command.subcommands);
   const covered = Object.keys(CASES).filter((path) => CASES[path]!.length > 0);
   assertEquals(covered.sort(), leaves.map(({ path }) => path).toArray().sort());
@@ -32,7 +32,8 @@ Deno.test("every command has a case with broken streams", async () => {
 for (const [path, cases] of Object.entries(CASES)) {
   const options = SAMPLE.includes(path) ? heavy : slow;
   Deno.test(
-    options.prefix + `${path} has a true exit code when its streams are broken`,
+    options.prefix +
+      `${path} exits with a code that matches its outcome when stdout or stderr is closed or full`,
     options,
     async () => {
       for (const prepare of cases) {

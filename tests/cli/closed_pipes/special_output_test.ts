@@ -10,7 +10,7 @@ import { BrokenRun, CLOSED, FULL } from "./broken_streams.ts";
 import { heavy } from "../../support/heavy.ts";
 
 for (const line of ["--help", "watch --initial", "lock nightly", "elect cron me"]) {
-  Deno.test(`${line} ends quietly without a reader, and holds nothing`, () =>
+  Deno.test(`${line} exits 0 silently when stdout is closed, and leaves no key or lease behind`, () =>
     withNode(async ({ env, kv }) => {
       await kv.put("a", 1);
       const { code, surroundings } = new BrokenRun(line, { env, stdout: CLOSED });
@@ -20,7 +20,7 @@ for (const line of ["--help", "watch --initial", "lock nightly", "elect cron me"
 }
 
 Deno.test(
-  "a list reads no further page for a reader who has left",
+  "list, export and search stop after the first page when stdout is closed",
   heavy,
   () =>
     withNode(async ({ env, command }) => {
@@ -33,7 +33,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a lease is kept alive without a reader, until it ends", () =>
+Deno.test("lease keep-alive keeps running with stdout closed until the lease is revoked", () =>
   withNode(async ({ env, command }) => {
     const id = (await command("lease grant 2")).stdout.trim();
     const run = new BrokenRun(`lease keep-alive ${id}`, { env, stdout: CLOSED });
@@ -42,7 +42,7 @@ Deno.test("a lease is kept alive without a reader, until it ends", () =>
     assertEquals(await run.code, 4);
   }));
 
-Deno.test("a full disk fails a read with 1, and a change that was made with 3", () =>
+Deno.test("with stdout on a full disk, a read exits 1 and an applied write exits 3", () =>
   withNode(async ({ env }) => {
     const codes = { "put a 1": 3, "get a": 1, "export": 1, "health": 1, "--help": 1 };
     for (const [line, expected] of Object.entries(codes)) {
@@ -52,7 +52,7 @@ Deno.test("a full disk fails a read with 1, and a change that was made with 3", 
     }
   }));
 
-Deno.test("a question that cannot be shown takes no answer, and nothing is changed", () =>
+Deno.test("rollback exits 1 and changes nothing if its confirmation prompt cannot be written", () =>
   withNode(async ({ env, kv }) => {
     await kv.put("a/1", 1);
     for (const stderr of [CLOSED, FULL]) {
@@ -64,7 +64,7 @@ Deno.test("a question that cannot be shown takes no answer, and nothing is chang
     }
   }));
 
-Deno.test("a token that can neither be shown nor revoked is named, with the exit code 3", () =>
+Deno.test("token create exits 3 and advises token revoke if it can neither print nor revoke the new token", () =>
   withNode(async ({ env, command }) => {
     const { code, surroundings } = new BrokenRun("token create ada --role root", { env });
     surroundings.stdout.write = async () => {
@@ -76,7 +76,7 @@ Deno.test("a token that can neither be shown nor revoked is named, with the exit
   }));
 
 Deno.test(
-  "[system] a process whose pipe has no reader finishes its work",
+  "[system] a real CLI process writing to a closed pipe completes its work and exits with the right code",
   needs("bash"),
   () =>
     withNode(async ({ env, kv }) => {

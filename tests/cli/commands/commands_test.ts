@@ -29,7 +29,7 @@ async function against(work: (run: Run, cluster: FakeCluster) => Promise<void>):
 const done = (stdout: string) => ({ code: 0, stdout, stderr: "" });
 const told = ({ code, stdout, stderr }: Ran) => ({ code, stdout, stderr });
 
-Deno.test("put, get and del do what their names say", () =>
+Deno.test("put stores a key, get prints it and del deletes it", () =>
   against(async (run, cluster) => {
     assertEquals(
       told(await run(["put", "db.host", "postgres.internal"])),
@@ -40,7 +40,7 @@ Deno.test("put, get and del do what their names say", () =>
     assertEquals(cluster.store.size, 0);
   }));
 
-Deno.test("what is not there has an exit code of its own", () =>
+Deno.test("get and del exit 4 for a missing key", () =>
   against(async (run) => {
     const missing = { code: 4, stdout: "", stderr: "error: No such key: nothing\n" };
     assertEquals(told(await run(["get", "nothing"])), missing);
@@ -50,7 +50,7 @@ Deno.test("what is not there has an exit code of its own", () =>
     assertEquals(JSON.parse(json.stderr).error.code, "key_not_found");
   }));
 
-Deno.test("--json writes the server's own answer", () =>
+Deno.test("put, get and del print the server's response with --json", () =>
   against(async (run) => {
     const put = await run(["put", "a", "1", "--json"]);
     assertEquals(JSON.parse(put.stdout).version, 1);
@@ -60,7 +60,7 @@ Deno.test("--json writes the server's own answer", () =>
     assertEquals(JSON.parse(del.stdout).deleted, 1);
   }));
 
-Deno.test("values are text, unless they are said to be JSON", () =>
+Deno.test("put stores values as text unless --value-json is given", () =>
   against(async (run, cluster) => {
     await run(["put", "a", "5"]);
     await run(["put", "b", "--value-json", '{"size": 8}']);
@@ -85,7 +85,7 @@ Deno.test("--raw writes exactly the value, and a line feed only on a terminal", 
     assertEquals((await run(["get", "b", "--raw"])).stdout, "[1,2]");
   }));
 
-Deno.test("list shows all pages, a prefix of them, or the first few", () =>
+Deno.test("list prints all keys, or filters them by prefix or --limit", () =>
   against(async (run, cluster) => {
     for (const key of ["a/1", "a/2", "b/1"]) await run(["put", key, key]);
     assertEquals((await run(["list"])).stdout, "a/1 = a/1\na/2 = a/2\nb/1 = b/1\n");
@@ -98,7 +98,7 @@ Deno.test("list shows all pages, a prefix of them, or the first few", () =>
     assertEquals(cluster.arrivals.at(-1)?.query.get("limit"), "500");
   }));
 
-Deno.test("what export writes, import stores", () =>
+Deno.test("import restores the output of export", () =>
   against(async (run, cluster) => {
     await run(["put", "a", "x"]);
     await run(["put", "b", "--value-json", '{"deep": [1]}']);
@@ -114,7 +114,7 @@ Deno.test("what export writes, import stores", () =>
     assertEquals(JSON.parse(fromFile.stdout).stored, 2);
   }));
 
-Deno.test("an import that fails says where it stopped and how to continue", () =>
+Deno.test("a failed import reports the bad line and the --skip value to continue with", () =>
   against(async (run, cluster) => {
     const files = { "in.ndjson": '{"key":"a","value":1}\n\n{"key":"b"}\n{"key":"c","value":3}\n' };
     const { code, stdout, stderr } = await run(["import", "in.ndjson"], { files });
@@ -145,7 +145,7 @@ Deno.test("a dry run shows what an import would store, and stores nothing", () =
     assertEquals(cluster.applied, []);
   }));
 
-Deno.test("an interrupted import says how to continue, also while it waits for more", () =>
+Deno.test("an import interrupted while waiting for input reports the --skip value to continue with", () =>
   against(async (_, cluster) => {
     const lines = new TransformStream<Uint8Array, Uint8Array>();
     const surroundings = new FakeSurroundings(["import", "-"], {
@@ -165,7 +165,7 @@ Deno.test("an interrupted import says how to continue, also while it waits for m
     await writer.closed.catch(() => {});
   }));
 
-Deno.test("an import whose fate is unknown has the exit code for that", () =>
+Deno.test("import exits 3 if the outcome of a write is unknown", () =>
   against(async (run, cluster) => {
     cluster.fault = ({ method }) => method === "PUT" ? failure("internal") : null;
     const ran = await run(["import", "-"], { stdin: '{"key":"a","value":1}\n' });
@@ -204,7 +204,7 @@ Deno.test("a write whose result cannot be printed does not report not_applied", 
     assertEquals([...cluster.store.keys()], ["a"]);
   }));
 
-Deno.test("a terminal sees the import's progress on standard error", () =>
+Deno.test("import shows a progress bar on stderr when on a terminal", () =>
   against(async (run) => {
     const files = { f: '{"key":"a","value":1}\n' };
     const { stderr } = await run(["import", "f"], { files, isTerminal: true });
@@ -213,7 +213,7 @@ Deno.test("a terminal sees the import's progress on standard error", () =>
     assertMatch(line ?? "", /^\[#{24}\] 100% {2}1 key, [\d,]+\/s$/);
   }));
 
-Deno.test("status is a table in which an unreachable node has its row", () =>
+Deno.test("status prints a table that includes a row for an unreachable node", () =>
   against(async (run, cluster) => {
     cluster.unreachable.add("n3");
     const [url = ""] = cluster.urls;
@@ -230,7 +230,7 @@ Deno.test("status is a table in which an unreachable node has its row", () =>
     assertEquals(JSON.parse((await run(["status", "--json"])).stdout).nodes.length, 3);
   }));
 
-Deno.test("health asks each endpoint by itself and fails if one cannot serve", () =>
+Deno.test("health checks each endpoint separately and exits 1 if one is unavailable", () =>
   against(async (run, cluster) => {
     assertEquals((await run(["health"])).code, 0);
     cluster.unreachable.add("n2");
@@ -255,7 +255,7 @@ Deno.test("health refuses nodes of different clusters, and names both", () =>
     assertMatch(stderr, /different clusters: \S+ to mine, \S+ to other/);
   }));
 
-Deno.test("a write whose fate is unknown has exit code 3 and says so", () =>
+Deno.test("put exits 3 and says that the write may have been applied if its outcome is unknown", () =>
   against(async (run, cluster) => {
     cluster.fault = ({ method }) => method === "PUT" ? failure("internal") : null;
     const text = await run(["put", "a", "1"]);
@@ -265,7 +265,7 @@ Deno.test("a write whose fate is unknown has exit code 3 and says so", () =>
     assertEquals([json.error.code, json.error.outcome], ["internal", "unknown"]);
   }));
 
-Deno.test("a write that was certainly refused has exit code 1", () =>
+Deno.test("put exits 1 if the write was definitely rejected", () =>
   against(async (run, cluster) => {
     cluster.fault = ({ method }) => method === "PUT" ? failure("value_too_large") : null;
     assertEquals(told(await run(["put", "a", "1"])), {
@@ -276,7 +276,7 @@ Deno.test("a write that was certainly refused has exit code 1", () =>
     });
   }));
 
-Deno.test("the time for a command is limited, whatever the nodes do", () =>
+Deno.test("a command gives up after --timeout if the nodes keep returning no_leader", () =>
   against(async (run, cluster) => {
     cluster.fault = () => failure("no_leader");
     const ran = await run(["get", "a", "--timeout", "50ms"]);
@@ -297,7 +297,7 @@ Deno.test("health advises to start a cluster only if none of its nodes runs", ()
     assertEquals([await notesWith(env.RAFTKV_ENDPOINTS!), await notesWith(other!)], [0, 1]);
   }));
 
-Deno.test("if no node is running, a command says how to start some", async () => {
+Deno.test("a command suggests raftkv cluster if no node is running", async () => {
   using ports = new Ports();
   // On a busy machine, even a refusal takes a while.
   const ran = await raftkv([
@@ -317,7 +317,7 @@ Deno.test("if no node is running, a command says how to start some", async () =>
   assertMatch(ran.stderr, / \(no node is running there; start a cluster with raftkv cluster\)\n$/);
 });
 
-Deno.test("flags name nodes before the environment does", () =>
+Deno.test("--node and --endpoints take precedence over RAFTKV_ENDPOINTS", () =>
   against(async (run, cluster) => {
     const [url = ""] = cluster.urls;
     const env = { RAFTKV_ENDPOINTS: "http://127.0.0.1:9" };
@@ -332,13 +332,13 @@ Deno.test("flags name nodes before the environment does", () =>
     });
   }));
 
-Deno.test("a reader who leaves early ends the program quietly", () =>
+Deno.test("list exits 0 silently if stdout is closed midway", () =>
   against(async (run) => {
     await run(["put", "a", "x".repeat(100)]);
     assertEquals(told(await run(["list"], { stdoutBytesMax: 10 })), done(""));
   }));
 
-Deno.test("colours are for terminals whose user has not said no", () =>
+Deno.test("output is coloured only on a terminal, and not if NO_COLOR is non-empty", () =>
   against(async (run) => {
     const coloured = await run(["status"], { isTerminal: true });
     assert(coloured.stdout.includes("\x1b["));

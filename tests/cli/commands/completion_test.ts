@@ -109,7 +109,7 @@ Deno.test("[system] zsh completes commands, subcommands and flags", needs("zsh")
 });
 
 Deno.test(
-  "[system] zsh completes at the first TAB out of a folder of functions",
+  "[system] zsh completes on the first TAB when the script is autoloaded from fpath",
   needs("zsh"),
   async () => {
     const { stdout } = await raftkv(["completion", "zsh"]);

@@ -29,7 +29,7 @@ Deno.test(
     }),
 );
 
-Deno.test("diff compares lists if the node's scan of the history times out", () =>
+Deno.test("diff falls back to comparing two key listings if /v1/diff times out", () =>
   withNode(async ({ kv, env, command }) => {
     await Promise.all(Array.from({ length: 501 }, (_, at) => kv.put(`a/${at}`, at)));
     const { revision } = await kv.put("b", 1);
@@ -50,7 +50,7 @@ Deno.test("diff compares lists if the node's scan of the history times out", () 
     assertEquals([stdout, scans], ["+ b = 1\n", 1]);
   }));
 
-Deno.test("diff tells keys apart that are not UTF-8", () =>
+Deno.test("diff distinguishes keys that are not valid UTF-8", () =>
   withNode(async ({ kv, env, command }) => {
     const call = async (method: string, byte: number) => {
       const body = JSON.stringify({ key: Uint8Array.of(0x62, byte).toBase64() });

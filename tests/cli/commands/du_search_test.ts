@@ -13,7 +13,7 @@ const linesOf = (text: string) => text.trimEnd().split("\n");
 const namesOf = (text: string) => linesOf(text).slice(1).map((line) => line.slice(24));
 
 Deno.test(
-  "du names the large folder of a full store, whose deletion makes it writable",
+  "du shows the largest prefix of a full store, and deleting that prefix makes the store writable again",
   heavy,
   () =>
     withNode(async ({ command, kv }) => {
@@ -44,7 +44,7 @@ Deno.test(
 );
 
 Deno.test(
-  "du and search list more than a page, the past, and keys that could mislead",
+  "du and search handle multiple pages, old revisions, and keys with control characters",
   heavy,
   () =>
     withNode(async ({ command, kv, env }) => {
@@ -103,7 +103,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a token gets the sizes of what it may read, and of nothing else", async () => {
+Deno.test("du and search cover only the keys that the token may read", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   await root.txn().then(put("own/a", 1), put("own/b", 2), put("other/secret", 3)).commit();
@@ -119,7 +119,7 @@ Deno.test("a token gets the sizes of what it may read, and of nothing else", asy
   }
 });
 
-Deno.test("search works with a node that does not know full names", () =>
+Deno.test("search works against an older node that ignores the wholeKey parameter", () =>
   withNode(async ({ kv, env }) => {
     await kv.put("users/77", "Ada");
     const options = { hostname: "127.0.0.1", port: 0, onListen() {} };

@@ -18,7 +18,7 @@ const ODD: Readonly<Record<string, string>> = {
 };
 const LINES = Object.entries(ODD).map(([key, json]) => `{"key":"${key}","value":${json}}\n`);
 
-Deno.test("put, get, list and export have a value to the last digit", () =>
+Deno.test("put, get, list and export preserve JSON text exactly, including large numbers", () =>
   withNode(async ({ command }) => {
     for (const [key, json] of Object.entries(ODD)) {
       assertEquals((await command(`put --value-json ${key} -- ${json}`)).code, 0);
@@ -30,7 +30,7 @@ Deno.test("put, get, list and export have a value to the last digit", () =>
     assertEquals((await command("export")).stdout, LINES.join(""));
   }));
 
-Deno.test("what was exported is imported as it was, bytes and odd keys included", () =>
+Deno.test("import and export round-trip exact values, binary values and unusual keys", () =>
   withNode(async ({ command, kv }) => {
     const others = [
       '{"key":"\\u0000\\n","value":1}\n',
@@ -45,7 +45,7 @@ Deno.test("what was exported is imported as it was, bytes and odd keys included"
     assertEquals((await kv.get("logo"))?.bytes, Uint8Array.fromBase64("iVBORw0KGgo="));
   }));
 
-Deno.test("keys of one or two dots, and of control characters, go through every command", () =>
+Deno.test("put, increment, get, list and del accept dot keys and keys with control characters", () =>
   withNode(async ({ env }) => {
     for (const key of [".", "..", "a\nb\x1b"]) {
       const ran = async (...args: string[]) => {
@@ -61,7 +61,7 @@ Deno.test("keys of one or two dots, and of control characters, go through every 
     }
   }));
 
-Deno.test("txn compares, writes and shows numbers as they are written", () =>
+Deno.test("txn compares, writes and prints large numbers without losing precision", () =>
   withNode(async ({ command, kv }) => {
     await command("put id 1234567890123456789 --value-json");
     const stdin = `{
@@ -84,7 +84,7 @@ Deno.test("txn compares, writes and shows numbers as they are written", () =>
     assertEquals((await kv.get("logo"))?.bytes, Uint8Array.of(255));
   }));
 
-Deno.test("watch and diff show what was written, and what was there before", () =>
+Deno.test("watch and diff print new and previous values exactly as they were written", () =>
   withNode(async ({ env, kv, command }) => {
     const { revision } = await kv.put("id", 0);
     await command("put id 1234567890123456789 --value-json");
@@ -111,7 +111,7 @@ Deno.test("watch and diff show what was written, and what was there before", () 
     ]);
   }));
 
-Deno.test("put stores any file, and gives it back to the last byte", () =>
+Deno.test("put --file and get round-trip binary and text files exactly", () =>
   withNode(async ({ command, kv }) => {
     const logo = Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a);
     const files = { "logo.png": logo, "note.txt": "\ufeffZoë\r\n", "n.json": "\ufeff 1e400\r\n" };
@@ -130,7 +130,7 @@ Deno.test("put stores any file, and gives it back to the last byte", () =>
     assertMatch(refused.stderr, /^error: Cannot store standard input: Line 1: Byte 1 \(0x89\)/);
   }));
 
-Deno.test("a lock or a key with a lease does not come back as one that stays", () =>
+Deno.test("import skips exported locks and leased keys instead of making them permanent", () =>
   withNode(async ({ command, kv }) => {
     await using _lock = await kv.lock("invoices");
     await kv.put("session", "me", { ttl: 60 });

@@ -3,7 +3,7 @@ import { RaftKV } from "@raftkv/embed";
 import { run } from "../../../cli/run.ts";
 import { FakeSurroundings } from "../fake_surroundings.ts";
 
-Deno.test("an export that is interrupted says how far it came", async () => {
+Deno.test("an interrupted export exits 1 and reports how many keys it wrote", async () => {
   await using kv = await RaftKV.open({ listen: "127.0.0.1:0" });
   await kv.put("a", 1);
   const surroundings = new FakeSurroundings(["export", "--node", kv.node.url]);

@@ -26,7 +26,9 @@ const numbers = (length: number) => Array.from({ length }, (_, at) => at);
 const sorted = (values: unknown[]) => (values as number[]).toSorted((a, b) => a - b);
 
 const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
-  async "it shows the backlog, the oldest message and the errors, as text"({ kv, queue }) {
+  async "list and show print the backlog, the oldest message and the escaped errors"(
+    { kv, queue },
+  ) {
     await failAll(kv, [{ to: "\x1b[2J", at: new Date(0) }], { error: "No \u202eroute" });
     await kv.enqueue("first", { delay: 1 });
     await until("the delay to end", async () => (await kv.queueStats()).ready === 1);
@@ -45,7 +47,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     ]);
   },
 
-  async "a retried message wakes an idle listener, with its value and its attempts"(scene) {
+  async "retry delivers a failed message to an idle listener with its original value and a reset attempt count"(
+    scene,
+  ) {
     const { kv, queue, failed } = scene;
     const shared = new Set([1n]);
     const values = [{ a: shared, b: shared, error: "own" }, Uint8Array.of(1), "ü€", { n: [1.5] }];
@@ -68,7 +72,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assert(a === b);
   },
 
-  async "operators at once, beside a listener, neither duplicate nor lose"({ kv, queue }) {
+  async "concurrent retry and discard commands neither duplicate nor lose messages while a listener runs"(
+    { kv, queue },
+  ) {
     await failAll(kv, numbers(500));
     const got: unknown[] = [];
     let ran: Ran[];
@@ -84,7 +90,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals((await kv.queueStats()).failed, 0);
   },
 
-  async "a retry that comes second moves nothing"({ kv, client, database, queue }) {
+  async "a retry changes nothing if a concurrent retry has already requeued the messages"(
+    { kv, client, database, queue },
+  ) {
     await failAll(kv, numbers(3));
     const store = queueStoreOf(client);
     const overtaken: QueueStore = {
@@ -99,7 +107,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(sorted(await drain(kv)), numbers(3));
   },
 
-  async "--all retries once a message that keeps failing"({ kv, queue }) {
+  async "retry --all requeues each message only once, even if it fails again"({ kv, queue }) {
     await failAll(kv, numbers(450));
     const got: unknown[] = [];
     await using _ = listen(kv, (value) => {
@@ -111,7 +119,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(sorted(got), numbers(450));
   },
 
-  async "discard asks, and spares what fails while it asks"({ kv, queue, failed }) {
+  async "discard --all asks for confirmation, and keeps messages that fail while the prompt is open"(
+    { kv, queue, failed },
+  ) {
     await failAll(kv, ["a", "b"]);
     assertEquals((await queue("discard DB --all")).code, 2);
     const refused = await queue("discard DB --all", { isTerminal: true, stdin: "no\n" });
@@ -128,7 +138,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals((await failed()).map(({ value }) => value), ['"unseen"']);
   },
 
-  async "a wrong line changes nothing"({ kv, queue, failed }) {
+  async "invalid arguments or unknown message ids change nothing"({ kv, queue, failed }) {
     await failAll(kv, ["a"]);
     const before = await failed();
     const { id } = before[0]!;
@@ -148,7 +158,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(await failed(), before);
   },
 
-  async "what no listener can read is listed and discarded, and never retried"(scene) {
+  async "malformed queue entries can be listed and discarded, but are not retried"(scene) {
     const { kv, queue, failed } = scene;
     await kv.set(["raftkv:queue", "ready", new Date(0).toISOString(), "a", "b"], "no message");
     await drain(kv);
@@ -160,7 +170,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals((await kv.queueStats()).failed, 0);
   },
 
-  async "the largest messages are retried, too"({ kv, queue }) {
+  async "retry --all handles messages of the maximum size"({ kv, queue }) {
     const values = numbers(14).map((at) => new Uint8Array(130_000).fill(at));
     for (const value of values) await failAll(kv, [value]);
     assertEquals((await queue("retry DB --all")).code, 0);
@@ -168,40 +178,44 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 };
 
-Deno.test("raftkv queue", heavy, async (test) => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start({ ...site.closed, data: ":memory:" });
-  const options = { endpoints: [url], token: site.root, timeoutMs: 60_000 };
-  await using client = connect(options);
-  const run = (line: string, given: Given = {}, token = site.root) =>
-    raftkv(["queue", ...line.split(" "), "--timeout", "60s"], {
-      ...given,
-      env: { RAFTKV_ENDPOINTS: url, RAFTKV_TOKEN: token },
-    });
-  for (const [at, [name, step]] of Object.entries(STEPS).entries()) {
-    const database = `db${at}`;
-    await using kv = await openKv({ ...options, database });
-    const queue: Scene["queue"] = (line, given) => run(line.replace("DB", database), given);
-    const failed = async () => JSON.parse((await queue("show DB --json")).stdout).failedMessages;
-    await test.step(name, () => step({ kv, client, database, queue, failed }));
-  }
-
-  await test.step("a role sees the queues that it may read, and changes those it may write", async () => {
-    const read = ["deno/db0/'raftkv:queue'/", "deno/db1/'users'/", "deno/db5", "other/"];
-    await client.auth.putRole("some", { read, write: ["deno/db5/"] });
-    const { token } = await client.auth.createToken("some", { roles: ["some"] });
-    const listed = JSON.parse((await run("list --json", {}, token)).stdout);
-    assertEquals(listed.map(({ database }: Scene) => database), ["db0", "db5"]);
-    assertMatch((await run("show db0", {}, token)).stdout, /after 1 attempt/);
-    for (const line of ["retry db0 --all", "discard db0 --all --yes", "show db1"]) {
-      const { code, stdout } = await run(line, {}, token);
-      assertEquals([code, stdout], [1, ""], line);
+Deno.test(
+  "raftkv queue lists, shows, retries and discards the messages of Deno KV queues",
+  heavy,
+  async (test) => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start({ ...site.closed, data: ":memory:" });
+    const options = { endpoints: [url], token: site.root, timeoutMs: 60_000 };
+    await using client = connect(options);
+    const run = (line: string, given: Given = {}, token = site.root) =>
+      raftkv(["queue", ...line.split(" "), "--timeout", "60s"], {
+        ...given,
+        env: { RAFTKV_ENDPOINTS: url, RAFTKV_TOKEN: token },
+      });
+    for (const [at, [name, step]] of Object.entries(STEPS).entries()) {
+      const database = `db${at}`;
+      await using kv = await openKv({ ...options, database });
+      const queue: Scene["queue"] = (line, given) => run(line.replace("DB", database), given);
+      const failed = async () => JSON.parse((await queue("show DB --json")).stdout).failedMessages;
+      await test.step(name, () => step({ kv, client, database, queue, failed }));
     }
-    assertEquals((await run("retry db5 --all", {}, token)).stdout, "retried 1 message\n");
-  });
-});
 
-Deno.test("a full store refuses a retry, keeps its message, and lets it be discarded", async () => {
+    await test.step("a role can view only the queues that it may read, and change only those that it may write", async () => {
+      const read = ["deno/db0/'raftkv:queue'/", "deno/db1/'users'/", "deno/db5", "other/"];
+      await client.auth.putRole("some", { read, write: ["deno/db5/"] });
+      const { token } = await client.auth.createToken("some", { roles: ["some"] });
+      const listed = JSON.parse((await run("list --json", {}, token)).stdout);
+      assertEquals(listed.map(({ database }: Scene) => database), ["db0", "db5"]);
+      assertMatch((await run("show db0", {}, token)).stdout, /after 1 attempt/);
+      for (const line of ["retry db0 --all", "discard db0 --all --yes", "show db1"]) {
+        const { code, stdout } = await run(line, {}, token);
+        assertEquals([code, stdout], [1, ""], line);
+      }
+      assertEquals((await run("retry db5 --all", {}, token)).stdout, "retried 1 message\n");
+    });
+  },
+);
+
+Deno.test("on a full store, queue retry fails and keeps the message, and queue discard still works", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:", "quota-bytes": `${2 ** 20}` });
   await using kv = await openKv({ endpoints: [url], timeoutMs: 60_000 });

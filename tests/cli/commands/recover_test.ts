@@ -70,7 +70,7 @@ const lineFor = (data: string) => ["recover", "--force-new-cluster", "--data", d
 
 const namesIn = (path: string) => [...Deno.readDirSync(path)].map(({ name }) => name).sort();
 
-Deno.test("the member goes on alone with everything it holds, and the log says since when", () =>
+Deno.test("recover --force-new-cluster makes a single-node cluster with all the member's data and logs the change", () =>
   withMember(async ({ data, url, port }) => {
     const before = namesIn(data).filter((name) => name !== "LOCK");
     const nowMs = Date.now();
@@ -103,7 +103,7 @@ Deno.test("the member goes on alone with everything it holds, and the log says s
     assertEquals((await raftkv(["wal", "verify", data])).code, 0);
   }));
 
-Deno.test("a person is told what may be lost and must type the member's name", () =>
+Deno.test("recover on a terminal warns of lost writes and requires typing the member's id", () =>
   withMember(async ({ data }) => {
     const names = namesIn(data);
     for (const stdin of ["", "yes\n", "n1\n"]) {
@@ -118,7 +118,7 @@ Deno.test("a person is told what may be lost and must type the member's name", (
     assertMatch(agreed.stdout, /^node n2 is the only voter of the new cluster [0-9a-f]{32}\n/);
   }));
 
-Deno.test("without a person and without --yes nothing is done", () =>
+Deno.test("recover exits 2 and changes nothing without a terminal or --yes, or with invalid flags", () =>
   withMember(async ({ data }) => {
     const names = namesIn(data);
     const { code, stderr } = await raftkv(lineFor(data), { stdin: "n2\n" });
@@ -134,7 +134,7 @@ Deno.test("without a person and without --yes nothing is done", () =>
     assertEquals(namesIn(data), names);
   }));
 
-Deno.test("a directory in use, of another node or damaged is refused", () =>
+Deno.test("recover rejects a data directory that is in use, belongs to another node, or is damaged", () =>
   withMember(async ({ data }) => {
     const store = await openStore(data, IDENTITY);
     const used = await raftkv([...lineFor(data), "--yes"]);
@@ -152,7 +152,7 @@ Deno.test("a directory in use, of another node or damaged is refused", () =>
     assertEquals(damaged.code, 7);
   }));
 
-Deno.test("a member that lost an entry to damage is refused: what follows builds on it", () =>
+Deno.test("recover rejects a log with a damaged entry that later entries depend on", () =>
   withMember(async ({ data }) => {
     const log = namesIn(data).find((name) => name.startsWith("wal-"))!;
     const bytes = await Deno.readFile(`${data}/${log}`);
@@ -165,7 +165,7 @@ Deno.test("a member that lost an entry to damage is refused: what follows builds
     assertEquals((await raftkv(["wal", "verify", data])).code, 5);
   }));
 
-Deno.test("a member without a snapshot is asked for its address", async () => {
+Deno.test("recover requires --advertise if the member has no snapshot", async () => {
   const data = await Deno.makeTempDir();
   const store = await openStore(data, IDENTITY);
   const hardState = { term: 3 as Term, votedFor: null };
@@ -179,7 +179,7 @@ Deno.test("a member without a snapshot is asked for its address", async () => {
   await Deno.remove(data, { recursive: true });
 });
 
-Deno.test("a member without any entry is refused, and keeps its files", async () => {
+Deno.test("recover rejects a member with an empty log and keeps its files", async () => {
   using data = new TemporaryDirectory();
   await (await openStore(data.path, IDENTITY)).close();
   const before = namesIn(data.path);
@@ -189,7 +189,7 @@ Deno.test("a member without any entry is refused, and keeps its files", async ()
   assertEquals([code, namesIn(data.path)], [1, before]);
 });
 
-Deno.test("the help chooses the member by the rule of the manual", async () => {
+Deno.test("recover --help and the operations manual give the same rule for choosing the member to recover", async () => {
   const manual = Deno.readTextFileSync(new URL("../../../docs/operations.md", import.meta.url));
   for (const advice of [manual, (await raftkv(["recover", "--help"])).stdout]) {
     assertMatch(

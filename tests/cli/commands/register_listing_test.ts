@@ -39,7 +39,7 @@ async function listed(): Promise<Stage> {
   return stage;
 }
 
-Deno.test("a program is listed again ten seconds after its last SIGQUIT", async () => {
+Deno.test("SIGQUIT deregisters a program until ten seconds after the last SIGQUIT", async () => {
   const stage = await listed();
   for (const _ of [1, 2]) {
     await stage.listing.onSignal("SIGQUIT");
@@ -48,21 +48,21 @@ Deno.test("a program is listed again ten seconds after its last SIGQUIT", async 
   assertEquals(await stage.isListedAfter(1), true);
 });
 
-Deno.test("the end of those ten seconds lists no program whose check fails", async () => {
+Deno.test("a program whose health check fails is not re-registered ten seconds after SIGQUIT", async () => {
   const stage = await listed();
   await stage.listing.onSignal("SIGQUIT");
   stage.listing.setServing(false);
   assertEquals(await stage.isListedAfter(10_000), false);
 });
 
-Deno.test("nothing lists a program again after SIGTERM", async () => {
+Deno.test("a program is never re-registered after SIGTERM", async () => {
   const stage = await listed();
   for (const signal of ["SIGQUIT", "SIGTERM"]) await stage.listing.onSignal(signal);
   stage.listing.setServing(true);
   assertEquals(await stage.isListedAfter(60_000), false);
 });
 
-Deno.test("an outage delays a signal by a second", async () => {
+Deno.test("SIGTERM is forwarded after one second if an outage blocks deregistration", async () => {
   const stage = await listed();
   stage.outage = new Promise(() => {});
   let isPassed = false;
@@ -88,7 +88,7 @@ async function verdictsOf(url: string, goesOn: (checks: number) => boolean): Pro
   return verdicts;
 }
 
-Deno.test("one status of 2xx lists a program, and three others in a row unlist it", async () => {
+Deno.test("one 2xx health check registers a program, and three consecutive failures deregister it", async () => {
   const statuses = [503, 200, 500, 500, 204, 404, 302, 500, 200];
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
@@ -100,7 +100,7 @@ Deno.test("one status of 2xx lists a program, and three others in a row unlist i
   );
 });
 
-Deno.test("a check of tcp:// passes while the port accepts connections", async () => {
+Deno.test("a tcp:// health check passes while the port accepts connections", async () => {
   using ports = new Ports();
   const listener = Deno.listen({ hostname: "127.0.0.1", port: ports.numbers[0]! });
   const verdicts = await verdictsOf(`tcp://127.0.0.1:${listener.addr.port}`, (checks) => {
@@ -110,7 +110,7 @@ Deno.test("a check of tcp:// passes while the port accepts connections", async (
   assertEquals(verdicts, [true, true, true, false]);
 });
 
-Deno.test("a check asks for a path, and not for a whole URL as from a proxy", async () => {
+Deno.test("an HTTP health check sends only the path and query as its request target, not an absolute URL", async () => {
   await using server = createServer(({ url }, response) =>
     response.writeHead(url === "/health?a" ? 200 : 404).end()
   );

@@ -18,7 +18,7 @@ class Server {
   };
 }
 
-Deno.test("register lists a program while it runs, and exits with its code", () =>
+Deno.test("register keeps its key while the program runs, then deletes it and exits with the program's code", () =>
   withNode(async ({ command, kv }) => {
     const runProgram = async () => (await kv.get("s/a"))?.value as number;
     const { code } = await command("register s/a 42 --value-json --timeout 60s -- server", {
@@ -39,7 +39,7 @@ Deno.test("register without a program keeps the key until Ctrl-C", () =>
     assertEquals([await command.code, await kv.get("s/a")], [0, null]);
   }));
 
-Deno.test("register starts nothing after a refusal, or if the line lacks its value", () =>
+Deno.test("register does not start the program if permission is denied or the value is missing", () =>
   withToken({ read: ["s/"], write: [] }, async ({ command }) => {
     let runs = 0;
     const given = { runProgram: () => Promise.resolve(runs++) };
@@ -49,7 +49,7 @@ Deno.test("register starts nothing after a refusal, or if the line lacks its val
     assertEquals([code, wrong.code, runs], [1, 2, 0]);
   }));
 
-Deno.test("register starts its program while another has the key, and leaves that key alone", () =>
+Deno.test("register starts its program but does not overwrite a key that another client created", () =>
   withNode(async ({ command, kv }) => {
     await kv.put("s/a", "other");
     const given = { runProgram: () => Promise.resolve(42) };
@@ -58,7 +58,7 @@ Deno.test("register starts its program while another has the key, and leaves tha
     assertEquals([code, (await kv.get("s/a"))?.value], [42, "other"]);
   }));
 
-Deno.test("neither an outage nor a later refusal keeps a registered program from running", async () => {
+Deno.test("register keeps its program running through an outage and a later permission error", async () => {
   await using site = new InProcessCluster();
   const { auth } = site.connect(await site.startAt("n1", site.closed), { token: site.root });
   await auth.putRole("api", { read: ["s/"], write: [] });
@@ -79,7 +79,7 @@ Deno.test("neither an outage nor a later refusal keeps a registered program from
   assertEquals([await command.code, await kv.get("s/a")], [42, null]);
 });
 
-Deno.test("register --check starts its program unlisted, and lists it once it responds", () =>
+Deno.test("register --check starts the program first, and writes the key once the health check passes", () =>
   withNode(async ({ command, kv }) => {
     const ready = Promise.withResolvers<void>();
     await using server = Deno.serve(
@@ -96,7 +96,7 @@ Deno.test("register --check starts its program unlisted, and lists it once it re
     assertEquals([(await command(line, { runProgram })).code, await kv.get("s/a")], [42, null]);
   }));
 
-Deno.test("register --check starts nothing with a wrong URL or token", () =>
+Deno.test("register --check does not start the program with an invalid URL or an unauthorized token", () =>
   withToken({ read: ["other/"], write: [] }, async ({ command, env }) => {
     const given = { runProgram: () => Promise.resolve(42) };
     const codeOf = async (url: string) =>

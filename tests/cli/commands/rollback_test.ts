@@ -27,7 +27,7 @@ function advised(stderr: string, words: string): string {
   return line.slice(line.lastIndexOf("raftkv ") + "raftkv ".length);
 }
 
-Deno.test("the line of a rollback is safe to paste", () => {
+Deno.test("rollbackLine quotes the prefix so that the printed command is safe to paste into a shell", () => {
   const line = (prefix: string) =>
     rollbackLine({ prefix, to: 1, until: 2 }, { all: () => [] }).slice(16);
   assertEquals(["a/", "", "it's $x", "-a"].map(line), [
@@ -36,7 +36,7 @@ Deno.test("the line of a rollback is safe to paste", () => {
   ]);
 });
 
-Deno.test("a printed undo goes to the cluster that was changed, not to that of the shell", () =>
+Deno.test("a printed undo command includes --node, so it targets the changed cluster instead of the default", () =>
   withNode((shell) =>
     withNode(async ({ kv, env }) => {
       await kv.put("app/a", 1);
@@ -49,7 +49,7 @@ Deno.test("a printed undo goes to the cluster that was changed, not to that of t
     })
   ));
 
-Deno.test("every command that reads at a revision reads at a time", () =>
+Deno.test("get, list, count, export, diff, watch, history and compact accept a time in place of a revision", () =>
   withNode(async ({ kv, command }) => {
     await timeBetween(kv);
     await kv.put("a/1", rawJson("12345678901234567890"));
@@ -75,7 +75,7 @@ Deno.test("every command that reads at a revision reads at a time", () =>
     assertMatch(early.stderr, /^error: The history begins at 2.*rollback --from/);
   }));
 
-Deno.test("a rollback shows its changes, asks, and prints the line that undoes it", () =>
+Deno.test("rollback previews its changes, asks for confirmation, and prints a working undo command", () =>
   withNode(async ({ kv, command }) => {
     await kv.txn().then(put("s/gone", 1), put("s/changed", 1), put("s/ttl", 1, { ttl: 600 }))
       .commit();
@@ -109,7 +109,7 @@ Deno.test("a rollback shows its changes, asks, and prints the line that undoes i
   }));
 
 Deno.test(
-  "a large prefix is deleted in batches, and comes back by the printed line",
+  "del --prefix deletes a large prefix in batches, and the printed undo command restores it",
   heavy,
   () =>
     withNode(async ({ kv, command }) => {
@@ -126,7 +126,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a deletion names etcd's API for more binary keys than a transaction takes", () =>
+Deno.test("del --prefix suggests etcdctl if there are more non-UTF-8 keys than fit into one transaction", () =>
   withNode(async ({ kv, env, command }) => {
     for (let batch = 0; batch < 33; batch++) {
       const success = Array.from({ length: 128 }, (_, at) => ({
@@ -141,7 +141,7 @@ Deno.test("a deletion names etcd's API for more binary keys than a transaction t
     assertEquals(await kv.count(), 4_224);
   }));
 
-Deno.test("beyond the history, a rollback finds its moment in a directory of backups", () =>
+Deno.test("rollback --from restores a compacted revision from a directory of backups", () =>
   withNode(async ({ kv, command }) => {
     using folder = new TemporaryDirectory();
     const save = async (hour: number, revision: number) => {
@@ -178,7 +178,7 @@ Deno.test("beyond the history, a rollback finds its moment in a directory of bac
     });
   }));
 
-Deno.test("what only etcd's API can write is listed, and comes back by export and import", () =>
+Deno.test("rollback skips and lists oversized and non-UTF-8 entries, which export and import can restore", () =>
   withNode(async ({ kv, env, command }) => {
     using folder = new TemporaryDirectory();
     const etcdPut = async (key: string, value: string) => {
@@ -207,7 +207,7 @@ Deno.test("what only etcd's API can write is listed, and comes back by export an
     assert((await command("export")).stdout === before);
   }));
 
-Deno.test("a rollback lists keys with a lease, and changes them only with --include-leased", () =>
+Deno.test("rollback skips currently leased keys unless --include-leased is given", () =>
   withNode(async ({ kv, command }) => {
     const lease = await kv.lease({ ttl: 600 });
     const { revision } = await kv.put("s/service", "up", { lease });

@@ -4,7 +4,7 @@ import { LINUX, needs } from "../../support/needs.ts";
 import { raftkv } from "../fake_surroundings.ts";
 import { withNode, withToken } from "../in_process_node.ts";
 
-Deno.test("run gives a program the keys that can be variables, and no token", () =>
+Deno.test("run passes valid keys to the program as environment variables, and clears RAFTKV_TOKEN", () =>
   withToken({ read: ["env/"], write: [] }, async ({ env, kv }) => {
     const values = {
       TEXT: "$HOME; *\n",
@@ -33,7 +33,7 @@ Deno.test("run gives a program the keys that can be variables, and no token", ()
     assertMatch(stderr, /skipped 2 keys whose value .*: env\/BYTES, env\/NUL\n/);
   }));
 
-Deno.test("run starts nothing without its prefix, and tells of one without keys", () =>
+Deno.test("run exits 2 without a prefix or --, and prints a note if the prefix has no keys", () =>
   withNode(async ({ command }) => {
     for (const line of ["run -- python app.py", "run env/ app", "run  -- app"]) {
       assertEquals((await command(line)).code, 2, line);
@@ -45,7 +45,7 @@ Deno.test("run starts nothing without its prefix, and tells of one without keys"
   }));
 
 Deno.test(
-  "[system] a key that is too long for a variable is skipped",
+  "[system] run skips a key whose value is too long for an environment variable",
   needs(LINUX),
   () =>
     withNode(async ({ kv, command }) => {
@@ -56,7 +56,7 @@ Deno.test(
     }),
 );
 
-Deno.test("run fails if a missing slash leaves it without variables", () =>
+Deno.test("run exits 2 if the prefix yields no variables only because its trailing slash is missing", () =>
   withNode(async ({ kv, command }) => {
     const given = { runProgram: () => Promise.resolve(42) };
     for (const key of ["app/env/A", "app/env-old/A"]) await kv.put(key, "a");
@@ -69,7 +69,7 @@ Deno.test("run fails if a missing slash leaves it without variables", () =>
     }
   }));
 
-Deno.test("run names the keys that are null or lose, without values, also under --json", () =>
+Deno.test("run --json warns of skipped keys that are null or already set in the environment, without printing values", () =>
   withNode(async ({ kv, env }) => {
     const values = { NONE: rawJson(" null "), SET: "secret", TEXT: "null" };
     for (const [name, value] of Object.entries(values)) await kv.put(`env/${name}`, value);

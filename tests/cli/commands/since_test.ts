@@ -5,7 +5,7 @@ import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts
 import { until } from "../../support/harness/until.ts";
 import { withNode } from "../in_process_node.ts";
 
-Deno.test("the history of a key and the audit log begin at a revision or a time", async () => {
+Deno.test("--since limits history and audit log to entries from a revision or time onwards", async () => {
   using data = new TemporaryDirectory();
   await withNode(async ({ command, kv }) => {
     await command("audit enable");

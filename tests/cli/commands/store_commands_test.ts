@@ -6,7 +6,7 @@ import { RaftKV } from "@raftkv/embed";
 import { FakeSurroundings, raftkv } from "../fake_surroundings.ts";
 import { withNode } from "../in_process_node.ts";
 
-Deno.test("increment counts between its bounds, and says when it cannot", () =>
+Deno.test("increment adds to a counter, and fails with out_of_range beyond its bounds", () =>
   withNode(async ({ command }) => {
     assertEquals((await command("increment visits")).stdout, "visits = 1\n");
     assertEquals((await command("increment visits --by=-3 --min=-5")).stdout, "visits = -2\n");
@@ -15,7 +15,7 @@ Deno.test("increment counts between its bounds, and says when it cannot", () =>
     assertEquals((await command("increment visits --by x")).code, 2);
   }));
 
-Deno.test("txn carries out what a file says, and tells which branch it was", () =>
+Deno.test("txn runs a transaction from a file or stdin and reports which branch ran", () =>
   withNode(async ({ command }) => {
     const claim = JSON.stringify({
       compare: [{ key: "owner", target: "version", value: 0 }],
@@ -31,7 +31,7 @@ Deno.test("txn carries out what a file says, and tells which branch it was", () 
     assertEquals((await command("txn -", { stdin: '{"then": []}' })).code, 2);
   }));
 
-Deno.test("--at shows what was, and diff what became of it", () =>
+Deno.test("get and list --at read an old revision, and diff shows the changes between two revisions", () =>
   withNode(async ({ command, kv }) => {
     const { revision: before } = await kv.put("a", 1);
     await kv.put("b", "stays");
@@ -50,7 +50,7 @@ Deno.test("--at shows what was, and diff what became of it", () =>
     assertEquals((await command(`get a --at ${after + 100}`)).code, 1);
   }));
 
-Deno.test("compact lets go of the past, which is then told to be gone", () =>
+Deno.test("after compact, reading an older revision fails with compacted", () =>
   withNode(async ({ command, kv }) => {
     const { revision } = await kv.put("a", 1);
     await kv.put("a", 2);
@@ -60,7 +60,7 @@ Deno.test("compact lets go of the past, which is then told to be gone", () =>
     assertEquals([gone.code, JSON.parse(gone.stderr).error.code], [1, "compacted"]);
   }));
 
-Deno.test("put can be conditional, and can end by itself", () =>
+Deno.test("put supports --if-revision, --ttl and --lease, and revoking the lease deletes the key", () =>
   withNode(async ({ command }) => {
     assertEquals((await command("put a 1 --if-revision 0")).code, 0);
     const refused = await command("put a 2 --if-revision 0 --json");
@@ -76,7 +76,7 @@ Deno.test("put can be conditional, and can end by itself", () =>
     assertEquals((await command("put c 1 --ttl 3600")).code, 0);
   }));
 
-Deno.test("watch tells of what happens until Ctrl-C, which is no failure", () =>
+Deno.test("watch prints events until Ctrl-C, then exits 0", () =>
   withNode(async ({ env, kv }) => {
     const { revision } = await kv.put("jobs/1", "old");
     await kv.put("jobs/1", "new");
@@ -98,7 +98,7 @@ Deno.test("watch tells of what happens until Ctrl-C, which is no failure", () =>
     ]);
   }));
 
-Deno.test("lock runs a program while the lock is held, and hands on its exit code", () =>
+Deno.test("lock runs a program while holding the lock, and exits with the program's code", () =>
   withNode(async ({ env, kv, command }) => {
     const seen: unknown[] = [];
     const ran = await raftkv(["lock", "nightly", "--", "backup", "--all"], {
@@ -116,7 +116,7 @@ Deno.test("lock runs a program while the lock is held, and hands on its exit cod
     assertEquals(await kv.count({ prefix: "raftkv/locks/" }), 0, "it was let go");
   }));
 
-Deno.test("lock and elect fail if their key is deleted, whether the program is stopped or ends", () =>
+Deno.test("lock and elect exit 1 if their key is deleted, whether the program is stopped or exits by itself", () =>
   withNode(async ({ env, kv }) => {
     for (
       const [words, isStopped] of [[["lock", "a"], false], [["elect", "a", "me"], true]] as const
@@ -144,7 +144,7 @@ Deno.test("a lock whose program cannot start does not report not_applied", () =>
     assertMatch(stderr, /No such program.*"outcome":"unknown"/);
   }));
 
-Deno.test("elect lets everyone see who leads", () =>
+Deno.test("elect with only a name prints the current leader, or exits 4 if there is none", () =>
   withNode(async ({ env, command }) => {
     assertEquals((await command("elect cron")).code, 4);
     const ran = await raftkv(["elect", "cron", "host-1", "--", "work"], {
@@ -158,7 +158,7 @@ Deno.test("elect lets everyone see who leads", () =>
     assertEquals((await command("elect cron")).code, 4);
   }));
 
-Deno.test("a program that cannot be started, and flags that make no sense, are said so", () =>
+Deno.test("lock, lease, watch, diff and completion reject invalid arguments", () =>
   withNode(async ({ command }) => {
     assertEquals((await command("lock a --ttl x -- true")).code, 2);
     assertEquals((await command("lock a --wait soon -- true")).code, 2);
@@ -169,14 +169,14 @@ Deno.test("a program that cannot be started, and flags that make no sense, are s
     assert((await command("completion tcsh")).stderr.includes("bash, zsh, fish"));
   }));
 
-Deno.test("a lease that is not there has the exit code of what is not there", () =>
+Deno.test("lease show, keep-alive and revoke exit 4 for an unknown lease", () =>
   withNode(async ({ command }) => {
     for (const verb of ["show", "keep-alive", "revoke"]) {
       assertEquals((await command(`lease ${verb} 999`)).code, 4, verb);
     }
   }));
 
-Deno.test("what would wait through an outage fails if no node is there at the start", async () => {
+Deno.test("lock, elect and watch fail after --timeout if no node is reachable at startup", async () => {
   const env = { RAFTKV_ENDPOINTS: "http://127.0.0.1:1" };
   for (const line of ["lock a -- true", "elect a b -- true", "watch"]) {
     const [first = "", ...rest] = line.split(" ");
@@ -186,13 +186,13 @@ Deno.test("what would wait through an outage fails if no node is there at the st
   }
 });
 
-Deno.test("watch refuses what contradicts itself, rather than leave half of it out", () =>
+Deno.test("watch rejects a prefix combined with --key, and --from combined with --initial", () =>
   withNode(async ({ command }) => {
     assertEquals((await command("watch jobs/ --key job")).code, 2);
     assertEquals((await command("watch jobs/ --from 1 --initial")).code, 2);
   }));
 
-Deno.test("a lease is kept alive until Ctrl-C, which is heard at once, also before its first answer", () =>
+Deno.test("lease keep-alive stops promptly on Ctrl-C, even before its first response", () =>
   withNode(async ({ env, command }) => {
     const id = (await command("lease grant 30")).stdout.trim();
     const kept = new FakeSurroundings(["lease", "keep-alive", id], { env });
@@ -223,7 +223,7 @@ Deno.test("a subcommand that ignores an argument runs, and says so on stderr", (
     assertEquals(await command("role list x --json"), await command("role list --json"));
   }));
 
-Deno.test("audit log and snapshot save ask the first endpoint, since nodes differ", async () => {
+Deno.test("audit log and snapshot save always use the first endpoint", async () => {
   const asked: string[] = [];
   await using nodes = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ url }) => {
     asked.push(new URL(url).pathname);
@@ -240,7 +240,7 @@ Deno.test("audit log and snapshot save ask the first endpoint, since nodes diffe
   ]);
 });
 
-Deno.test("member list shows a node that only another server serves as started", async () => {
+Deno.test("member list shows an embedded node without its own listener as a started voter", async () => {
   await using kv = await RaftKV.open();
   await kv.put("a", 1);
   await using server = Deno.serve(

@@ -23,7 +23,7 @@ async function share(site: InProcessCluster) {
   return { node, root, token, tenant, asRoot: shell(site.root), asTenant: shell(token) };
 }
 
-Deno.test("a namespace grants its keys, database, locks and elections, and not a neighbour's", async () => {
+Deno.test("role put --namespace grants that namespace's keys, database, locks and elections, and no other's", async () => {
   await using site = new InProcessCluster();
   const { node, token, tenant, asRoot } = await share(site);
   const { code, stderr } = await asRoot("role put own --namespace own --namespace b.c");
@@ -40,7 +40,7 @@ Deno.test("a namespace grants its keys, database, locks and elections, and not a
   }
 });
 
-Deno.test("the name of a namespace is one plain segment, and is not reserved", async () => {
+Deno.test("a namespace name must be a single plain path segment and not reserved", async () => {
   await using site = new InProcessCluster();
   const { root, asRoot } = await share(site);
   const before = await root.auth.roles();
@@ -54,7 +54,7 @@ Deno.test("the name of a namespace is one plain segment, and is not reserved", a
   assertEquals(await root.auth.roles(), before);
 });
 
-Deno.test("role put names what it takes away, and a prefix that is no folder", async () => {
+Deno.test("role put warns of removed permissions and of a prefix without a trailing slash", async () => {
   await using site = new InProcessCluster();
   const { asRoot } = await share(site);
   const put = (flags: string) => asRoot(`role put own ${flags}`);
@@ -68,7 +68,7 @@ Deno.test("role put names what it takes away, and a prefix that is no folder", a
   assertMatch((await put('--read deno/a/["b"]')).stderr, /lost --write own\n.* no key of Deno KV/);
 });
 
-Deno.test("a rollback restores all but the keys whose lease it may not use, and fails", async () => {
+Deno.test("rollback skips keys whose lease the token may not use, restores the rest, and exits 1", async () => {
   await using site = new InProcessCluster();
   const { root, tenant, asTenant } = await share(site);
   const lease = await root.lease({ ttl: 600 });
@@ -94,21 +94,25 @@ Deno.test("a rollback restores all but the keys whose lease it may not use, and 
   await assertRejects(rollBack, KvError, 'may not write the key "own/b"');
 });
 
-Deno.test("a store that leases have filled says so", heavy, async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ data: ":memory:", "quota-bytes": "1MiB" });
-  const request = { method: "POST", body: '{"ttl": 86400}' };
-  const grant = async () =>
-    (await node.fetch(new Request(`${node.url}/v1/leases`, request))).text();
-  const kv = site.connect(node) as Client;
-  await kv.put("a", "v".repeat(800_000));
-  while ((await kv.status()).memory!.level !== "full") {
-    await Promise.all(Array.from({ length: 50 }, grant));
-  }
-  await assertRejects(() => kv.put("b", 1), KvError, "revoke leases");
-  const said = { health: /leases \(they take 0\.2 MiB/, du: /leases take \d/, status: /leases/ };
-  for (const [command, expected] of Object.entries(said)) {
-    const { stdout, stderr } = await raftkv([command, "--node", node.url]);
-    assertMatch(stdout + stderr, expected);
-  }
-});
+Deno.test(
+  "put errors, health, du and status point to leases when leases have filled the quota",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const node = await site.start({ data: ":memory:", "quota-bytes": "1MiB" });
+    const request = { method: "POST", body: '{"ttl": 86400}' };
+    const grant = async () =>
+      (await node.fetch(new Request(`${node.url}/v1/leases`, request))).text();
+    const kv = site.connect(node) as Client;
+    await kv.put("a", "v".repeat(800_000));
+    while ((await kv.status()).memory!.level !== "full") {
+      await Promise.all(Array.from({ length: 50 }, grant));
+    }
+    await assertRejects(() => kv.put("b", 1), KvError, "revoke leases");
+    const said = { health: /leases \(they take 0\.2 MiB/, du: /leases take \d/, status: /leases/ };
+    for (const [command, expected] of Object.entries(said)) {
+      const { stdout, stderr } = await raftkv([command, "--node", node.url]);
+      assertMatch(stdout + stderr, expected);
+    }
+  },
+);

@@ -22,38 +22,47 @@ interface Report {
   readonly clients: readonly TypeOf<"ClientLoad">[];
 }
 
-Deno.test("top adds up all members, each once, and goes on without a leader", heavy, async () => {
-  await using site = new InProcessCluster();
-  const nodes = await site.startMembers(IDS, site.closed);
-  const { url } = nodes[0]!;
-  const { auth } = site.connect({ url }, { token: site.root });
-  const { token } = await auth.createToken("greedy", { roles: ["root"] });
-  await using sockets = new AsyncDisposableStack();
-  for (const node of nodes) {
-    const socket = sockets.use(await connect(node.url));
-    resultOf(await socket.ask({ op: "authenticate", token }));
-    resultOf(await socket.ask({ op: "watch", key: "a" }));
-  }
-  const operator = await auth.createToken("operator", { roles: ["root"] });
-  const env = { RAFTKV_ENDPOINTS: `${url},${url}/`, RAFTKV_TOKEN: operator.token };
-  const top = (...flags: string[]) => raftkv(["top", ...flags], { env });
-  const summary = async (...flags: string[]) => {
-    const { nodes, missing, clients }: Report = JSON.parse((await top("--json", ...flags)).stdout);
-    const { connections, watches } = clients.find(({ name }) => name === "greedy")!;
-    return [nodes.join(), missing.map(({ endpoint }) => endpoint).join(), connections, watches];
-  };
-  assertEquals(await summary("--timeout", "1m"), ["n1,n2,n3", "", 3, 3]);
-  assertEquals(await summary("--timeout", "1m", "--node", nodes[1]!.url), ["n2", "", 1, 1]);
+Deno.test(
+  "top sums client counts over all members, counts each member once, and works without a leader",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const nodes = await site.startMembers(IDS, site.closed);
+    const { url } = nodes[0]!;
+    const { auth } = site.connect({ url }, { token: site.root });
+    const { token } = await auth.createToken("greedy", { roles: ["root"] });
+    await using sockets = new AsyncDisposableStack();
+    for (const node of nodes) {
+      const socket = sockets.use(await connect(node.url));
+      resultOf(await socket.ask({ op: "authenticate", token }));
+      resultOf(await socket.ask({ op: "watch", key: "a" }));
+    }
+    const operator = await auth.createToken("operator", { roles: ["root"] });
+    const env = { RAFTKV_ENDPOINTS: `${url},${url}/`, RAFTKV_TOKEN: operator.token };
+    const top = (...flags: string[]) => raftkv(["top", ...flags], { env });
+    const summary = async (...flags: string[]) => {
+      const { nodes, missing, clients }: Report = JSON.parse(
+        (await top("--json", ...flags)).stdout,
+      );
+      const { connections, watches } = clients.find(({ name }) => name === "greedy")!;
+      return [nodes.join(), missing.map(({ endpoint }) => endpoint).join(), connections, watches];
+    };
+    assertEquals(await summary("--timeout", "1m"), ["n1,n2,n3", "", 3, 3]);
+    assertEquals(await summary("--timeout", "1m", "--node", nodes[1]!.url), ["n2", "", 1, 1]);
 
-  const others = nodes.slice(1);
-  for (const node of others) await node.close();
-  const alone = site.connect({ url }, { token: site.root });
-  await until("the leader to be lost", async () => (await alone.health()).leaderId === null);
-  const expected = ["n1", others.map((node) => node.url).join(), 1, 1];
-  await until("the counts", async () => `${await summary("--timeout", "500ms")}` === `${expected}`);
-});
+    const others = nodes.slice(1);
+    for (const node of others) await node.close();
+    const alone = site.connect({ url }, { token: site.root });
+    await until("the leader to be lost", async () => (await alone.health()).leaderId === null);
+    const expected = ["n1", others.map((node) => node.url).join(), 1, 1];
+    await until(
+      "the counts",
+      async () => `${await summary("--timeout", "500ms")}` === `${expected}`,
+    );
+  },
+);
 
-Deno.test("top sorts by requests, and names a node that is too old", async () => {
+Deno.test("top sorts clients by request rate, and reports a node too old to count clients", async () => {
   await using site = new InProcessCluster();
   const { node, token } = await site.withTenant();
   const error = { code: "route_not_found", message: FAILURES.route_not_found.meaning };
@@ -85,7 +94,7 @@ Deno.test("top sorts by requests, and names a node that is too old", async () =>
   assertStringIncludes(failed.stderr, "older release");
 });
 
-Deno.test("top fails without the right that lists tokens", async () => {
+Deno.test("top fails if the token lacks the tokens right", async () => {
   await using site = new InProcessCluster();
   const { node, token } = await site.withTenant();
   const { code, stderr } = await raftkv(["top", "--node", node.url, "--timeout", "1m"], {
@@ -95,7 +104,7 @@ Deno.test("top fails without the right that lists tokens", async () => {
   assertStringIncludes(stderr, 'lacks the right "tokens"');
 });
 
-Deno.test("top lets no name control the terminal", async () => {
+Deno.test("top escapes terminal control characters in client names", async () => {
   await using site = new InProcessCluster();
   const node = await site.start(site.tls);
   const name = "a\x1b[2J\n\x9b\u202eb";
@@ -113,7 +122,7 @@ Deno.test("top lets no name control the terminal", async () => {
   }
 });
 
-Deno.test("top, status and the metrics pass a full port, with their usual permissions", async () => {
+Deno.test("top, status and /metrics work at the connection limit, and still require authentication", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, "connections-max": "1" });
   const { url } = node;

@@ -63,7 +63,7 @@ async function logOf(path: string): Promise<string> {
   throw new Error("No segment");
 }
 
-Deno.test("a dump shows every record of the log in a line", () =>
+Deno.test("wal dump prints one line per log record", () =>
   withDirectory(async (path) => {
     const { code, stdout, stderr } = await raftkv(["wal", "dump", path]);
     assertEquals([code, stderr], [0, ""]);
@@ -95,7 +95,7 @@ Deno.test("a dump shows every record of the log in a line", () =>
     assertMatch(lines[10]!, /commit {2}the log ends with 6 of term 1, durable up to byte \d+$/);
   }));
 
-Deno.test("a dump in JSON is one object a line, with values whole", () =>
+Deno.test("wal dump --json prints one object per line, with untruncated values", () =>
   withDirectory(async (path) => {
     const { stdout } = await raftkv(["wal", "dump", path, "--json"]);
     const lines = stdout.trimEnd().split("\n").map((line) => JSON.parse(line));
@@ -112,7 +112,7 @@ Deno.test("a dump in JSON is one object a line, with values whole", () =>
     assertEquals([third.entryKind, third.term, third.isWhole], ["command", 1, true]);
   }));
 
-Deno.test("verify says that a sound directory is sound, also while a node has it open", () =>
+Deno.test("wal verify reports an intact directory as sound, even while a node has it open", () =>
   withDirectory(async (path) => {
     const store = await openStore(path, { clusterId: "c1", nodeId: "n1" as NodeId });
     const { code, stdout } = await raftkv(["wal", "verify", path]);
@@ -127,7 +127,7 @@ Deno.test("verify says that a sound directory is sound, also while a node has it
     assertEquals(lines.some((line) => line.startsWith("LOCK")), false);
   }));
 
-Deno.test("verify tells a torn tail, which is no damage, from a flipped bit, which is", () =>
+Deno.test("wal verify accepts a torn tail as repairable but reports a flipped bit as damage", () =>
   withDirectory(async (path) => {
     const log = await logOf(path);
     const bytes = await Deno.readFile(log);
@@ -149,7 +149,7 @@ Deno.test("verify tells a torn tail, which is no damage, from a flipped bit, whi
     assertEquals((await raftkv(["wal", "dump", path])).code, 5);
   }));
 
-Deno.test("wal asks for a verb it knows and a directory that is there", async () => {
+Deno.test("wal rejects an unknown subcommand and a missing directory", async () => {
   const wrong = await raftkv(["wal", "dumb", "x"]);
   assertEquals([wrong.code, wrong.stderr], [
     2,

@@ -11,7 +11,7 @@ const ZOE = { name: "Zoë", created: new Date(0), roles: new Set(["admin"]) };
 const LINE = 'deno/default/["users", 1] = ' +
   '{ name: "Zoë", created: 1970-01-01T00:00:00.000Z, roles: Set { "admin" } }\n';
 
-Deno.test("get, list and diff show and take keys of Deno KV; --raw and --json stay as stored", () =>
+Deno.test("get, list and diff accept and print Deno KV key notation, while --raw and --json show the stored form", () =>
   withNode(async ({ env, kv, command }) => {
     using database = await openRemote(env.RAFTKV_ENDPOINTS!);
     await database.set(["users2"], "other");
@@ -31,7 +31,7 @@ Deno.test("get, list and diff show and take keys of Deno KV; --raw and --json st
     assertMatch((await command("get deno/default/[users]")).stderr, /Expected a value/);
   }));
 
-Deno.test("watch shows the changes of a key of Deno KV, with its previous values", () =>
+Deno.test("watch prints the changes of a Deno KV key with its previous values", () =>
   withNode(async ({ env }) => {
     using database = await openRemote(env.RAFTKV_ENDPOINTS!);
     for (const key of [["a", 1], ["a"]]) await database.set(key, 1n);
@@ -48,7 +48,7 @@ Deno.test("watch shows the changes of a key of Deno KV, with its previous values
     );
   }));
 
-Deno.test("put and del take a key with its database, and put warns of a hidden key", () =>
+Deno.test("put and del accept a Deno KV key with its database, and put warns of a key that Deno KV cannot see", () =>
   withNode(async ({ env, command }) => {
     using database = await openRemote(`${env.RAFTKV_ENDPOINTS}/deno/app`);
     const { stderr } = await command('put deno/app/["a",1n] {at:1970-01-01} --value-deno');
@@ -59,7 +59,7 @@ Deno.test("put and del take a key with its database, and put warns of a hidden k
     assertStringIncludes((await command("put a {b} --value-deno")).stderr, "column 3");
   }));
 
-Deno.test("a key of the store that looks like one of Deno KV stays itself", () =>
+Deno.test("get and list treat an existing plain key literally even if it looks like Deno KV notation", () =>
   withNode(async ({ kv, command }) => {
     await command('put ["a"] plain');
     await kv.put("deno/default/'a'", "of Deno");

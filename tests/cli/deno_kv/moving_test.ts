@@ -92,7 +92,7 @@ async function fillWithNumbers(kv: Deno.Kv): Promise<void> {
   await write.commit();
 }
 
-Deno.test("a file moves in with its log, its expiry and a word on its queue, and stays as it was", async () => {
+Deno.test("import copies an open Deno KV file with its expiry times, notes skipped queue messages, and leaves it intact", async () => {
   await using here = await stage();
   using local = await Deno.openKv(here.file);
   await fillWithSamples(local);
@@ -116,7 +116,7 @@ Deno.test("a file moves in with its log, its expiry and a word on its queue, and
 });
 
 Deno.test(
-  "an exported file keeps the expiry, and serves Deno.openKv for reads, checks and queues",
+  "export --deno-kv writes a file that keeps expiry times and works with Deno.openKv",
   heavy,
   async () => {
     await using here = await stage();
@@ -146,7 +146,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a database moves to a server, and back with the permissions of the command",
+  "a database round-trips through a remote Deno KV server, using only the CLI's own permissions",
   heavy,
   async () => {
     await using here = await stage();
@@ -183,7 +183,7 @@ async function interruptingServer(interrupt: () => void) {
   return server;
 }
 
-Deno.test("an import that has stored a part does not report not_applied", async () => {
+Deno.test("a partially completed Deno KV import reports its outcome as unknown", async () => {
   await using here = await stage();
   await using there = await interruptingServer(here.interrupt);
   assertMatch(
@@ -192,7 +192,7 @@ Deno.test("an import that has stored a part does not report not_applied", async 
   );
 });
 
-Deno.test("an interrupted import says how to continue", async () => {
+Deno.test("an interrupted Deno KV import reports the --skip value to continue with", async () => {
   await using here = await stage();
   await using there = await interruptingServer(here.interrupt);
   assertEquals(
@@ -206,7 +206,7 @@ Deno.test("an interrupted import says how to continue", async () => {
   assertEquals(await here.kv.count({ prefix: [] }), 900);
 });
 
-Deno.test("an interrupted export to a server does not report not_applied", async () => {
+Deno.test("an interrupted export to a Deno KV server reports its outcome as unknown", async () => {
   await using here = await stage();
   await using there = await otherServer(here.interrupt);
   await fillWithNumbers(here.kv);
@@ -216,7 +216,7 @@ Deno.test("an interrupted export to a server does not report not_applied", async
   );
 });
 
-Deno.test("a source that cannot be read is named with the reason, and nothing is stored", async () => {
+Deno.test("import reports why a Deno KV file or server cannot be read, and stores nothing", async () => {
   await using here = await stage();
   await using there = await otherServer();
   const importOf = (...args: string[]) => here.raftkv(["import", ...args], WITH_TOKEN);
@@ -241,7 +241,7 @@ Deno.test("a source that cannot be read is named with the reason, and nothing is
   assertEquals(await contentOf(here.kv), []);
 });
 
-Deno.test("a directory is refused, and so is a file that changes while it is read", async () => {
+Deno.test("openFileSource rejects a directory, and a file that changes while it is read", async () => {
   using directory = new TemporaryDirectory();
   await assertRejects(() => openFileSource(directory.path), Error, "name the SQLite file");
   const path = directory.write("busy.db", "x".repeat(1_000_000));
@@ -253,7 +253,7 @@ Deno.test("a directory is refused, and so is a file that changes while it is rea
     .finally(() => clearInterval(writer));
 });
 
-Deno.test("an export that cannot be whole writes nothing", async () => {
+Deno.test("export --deno-kv writes nothing if a value is too large or the target is invalid", async () => {
   await using here = await stage();
   await using there = await otherServer();
   const exportTo = (...args: string[]) => here.raftkv(["export", "--deno-kv", ...args], WITH_TOKEN);
@@ -275,7 +275,7 @@ Deno.test("an export that cannot be whole writes nothing", async () => {
   assertEquals(Deno.readTextFileSync(here.file), "mine");
 });
 
-Deno.test("an import counts skipped keys, stored keys and those in doubt apart", async () => {
+Deno.test("a failed Deno KV import counts skipped, stored and unknown-outcome keys separately", async () => {
   await using there = await interruptingServer(() => {});
   await using kv = await RaftKV.openKv({ timeoutMs: 60_000 });
   let writes = 0;

@@ -11,7 +11,7 @@ async function parseAs(name: string, ...rest: string[]) {
 
 const parse = (...args: string[]) => parseAs("put", ...args);
 
-Deno.test("the command is the first word that is no flag, nor a flag's value", () => {
+Deno.test("splitLine takes the first word that is neither a flag nor a flag's value as the command", () => {
   assertEquals(splitLine(["put", "a", "b"]), { name: "put", rest: ["a", "b"] });
   assertEquals(splitLine(["--timeout", "5s", "put", "a"]), {
     name: "put",
@@ -26,7 +26,7 @@ Deno.test("the command is the first word that is no flag, nor a flag's value", (
   assertEquals(splitLine(["put", "--help"]), { name: "put", rest: ["--help"] });
 });
 
-Deno.test("where a command is expected, --version, -V and -v stand for the command version", () => {
+Deno.test("--version, -V and -v run the version command, unless they follow another command", () => {
   for (const flag of ["--version", "-V", "-v"]) {
     assertEquals(splitLine([flag]), { name: "version", rest: [] });
     assertEquals(splitLine(["--json", flag]), { name: "version", rest: ["--json"] });
@@ -34,18 +34,18 @@ Deno.test("where a command is expected, --version, -V and -v stand for the comma
   }
 });
 
-Deno.test("a flag before the command must be one of every command", () => {
+Deno.test("splitLine rejects a flag before the command unless it is a global flag", () => {
   assertThrows(() => splitLine(["--bogus", "put"]), UsageError, 'Unknown flag "--bogus"');
 });
 
-Deno.test("arguments stay the text they are", async () => {
+Deno.test("positional arguments stay strings, and everything after -- is positional", async () => {
   assertEquals((await parse("007", "1e3")).positionals, ["007", "1e3"]);
   assertEquals((await parse("a", "-")).positionals, ["a", "-"]);
   assertEquals((await parse("a", "--", "-5")).positionals, ["a", "-5"]);
   assertEquals((await parse("--", "--json", "--help")).positionals, ["--json", "--help"]);
 });
 
-Deno.test("a switch does not swallow the word after it", async () => {
+Deno.test("a boolean flag does not consume the next word", async () => {
   const { positionals, flags } = await parse("a", "--value-json", "true");
   assertEquals(positionals, ["a", "true"]);
   assertEquals(flags.has("value-json"), true);
@@ -81,7 +81,7 @@ Deno.test("each subcommand has its own flags and number of arguments", async () 
   }
 });
 
-Deno.test("unknown flags, missing values and wrong counts are wrong usage", async () => {
+Deno.test("unknown flags, missing flag values and wrong argument counts throw UsageError", async () => {
   const cases: readonly (readonly [readonly string[], string])[] = [
     [["a", "--leas", "3"], 'Unknown flag "--leas"; did you mean --lease?'],
     [["a", "--wholly-else"], 'Unknown flag "--wholly-else"'],

@@ -31,7 +31,7 @@ async function helpOf(command: readonly string[]): Promise<string> {
 }
 
 Deno.test(
-  "[system] no command or flag in the help of etcdctl is unknown",
+  "[system] every command and flag in etcdctl's help is accepted, translated or rejected with an explanation",
   needs(ETCDCTL),
   async () => {
     const [, list = ""] = (await helpOf([])).split(/^(?:COMMANDS|OPTIONS):$/m);
@@ -52,7 +52,7 @@ Deno.test(
   },
 );
 
-Deno.test("each habit takes effect, and each command that an answer names exists", async () => {
+Deno.test("every etcdctl compatibility entry translates to a valid command or gives advice that names existing commands", async () => {
   for (const habit of HABITS) {
     const [, paths = "", flag] = /^([a-z |-]*?) ?(--\S+)?$/.exec(habit.typed) ?? [];
     for (const path of (paths || "get").split("|")) {
@@ -73,7 +73,7 @@ Deno.test("each habit takes effect, and each command that an answer names exists
   }
 });
 
-Deno.test("lines of etcdctl become ours", async () => {
+Deno.test("translationOf converts etcdctl command lines to raftkv command lines", async () => {
   const lines = {
     "get a --prefix --keys-only --limit 0 --rev=0": "list a --keys-only",
     "get --prefix=true a --count-only --rev 5 -w fields": null,
@@ -98,55 +98,70 @@ Deno.test("lines of etcdctl become ours", async () => {
   }
 });
 
-Deno.test("habits read and write, and none destroys more than with etcdctl", (t) =>
+Deno.test("etcdctl-style commands work, and never delete more than they would with etcdctl", (t) =>
   withNode(async ({ command, kv }) => {
-    await t.step("put stores a pipe unchanged, unless it is empty", async () => {
-      const stdin = Uint8Array.of(0xff, 0xfe, 0x41, 0);
-      assertEquals((await command("put a", { stdin })).code, 0);
-      for (const given of [{ stdin: "" }, { stdin: "x", isTerminal: true }]) {
-        assertMatch((await command("put a", given)).stderr, /KEY - for standard input/);
-      }
-      assertEquals((await command("get a --print-value-only")).stdoutBytes, stdin);
-      assertEquals(JSON.parse((await command("get b -w json")).stderr).error.code, "key_not_found");
-    });
+    await t.step(
+      "put without a value stores piped stdin unchanged, and rejects empty stdin",
+      async () => {
+        const stdin = Uint8Array.of(0xff, 0xfe, 0x41, 0);
+        assertEquals((await command("put a", { stdin })).code, 0);
+        for (const given of [{ stdin: "" }, { stdin: "x", isTerminal: true }]) {
+          assertMatch((await command("put a", given)).stderr, /KEY - for standard input/);
+        }
+        assertEquals((await command("get a --print-value-only")).stdoutBytes, stdin);
+        assertEquals(
+          JSON.parse((await command("get b -w json")).stderr).error.code,
+          "key_not_found",
+        );
+      },
+    );
 
-    await t.step("put says that it has read standard input, unless it was told to", async () => {
-      const given = { stdin: "b 2\nc 3\n" };
-      assertMatch(
-        (await command("put a", given)).stderr,
-        /^note: read 8 bytes from standard input/,
-      );
-      assertEquals(
-        JSON.parse((await command("put a --json", given)).stdout).source,
-        "standard input",
-      );
-      for (const line of ["put a -", "put a --file=-", "put a 1"]) {
-        assertEquals((await command(line, given)).stderr, "", line);
-      }
-    });
+    await t.step(
+      "put notes that it read stdin, unless stdin was requested explicitly",
+      async () => {
+        const given = { stdin: "b 2\nc 3\n" };
+        assertMatch(
+          (await command("put a", given)).stderr,
+          /^note: read 8 bytes from standard input/,
+        );
+        assertEquals(
+          JSON.parse((await command("put a --json", given)).stdout).source,
+          "standard input",
+        );
+        for (const line of ["put a -", "put a --file=-", "put a 1"]) {
+          assertEquals((await command(line, given)).stderr, "", line);
+        }
+      },
+    );
 
-    await t.step("a range, or a switch that is off, deletes nothing else", async () => {
-      for (const key of ["ab", "b", "c"]) await kv.put(key, 1);
-      for (const line of ["del a c -w json", "del a --from-key", "del a --prefix=maybe"]) {
-        assertEquals((await command(line)).code, 2, line);
-      }
-      const asked = await command("del a c", { isTerminal: true, stdin: "no\n" });
-      assertMatch(`${asked.code} ${asked.stderr}`, /^1 warning: unlike etcdctl del/);
-      assertEquals(await kv.count(), 4);
-      assertMatch((await command("del a --prefix=0")).stdout, /^deleted a at/);
-      assertEquals((await command("del c b", { isTerminal: true })).stderr, "");
-      await kv.put("a", 1);
-      assertMatch((await command("del a z")).stderr, /^note: unlike etcdctl del/);
-      assertEquals((await command("get --prefix a")).stdout, "ab = 1\n");
-    });
+    await t.step(
+      "del with an etcdctl-style range or --prefix=0 deletes only the named keys",
+      async () => {
+        for (const key of ["ab", "b", "c"]) await kv.put(key, 1);
+        for (const line of ["del a c -w json", "del a --from-key", "del a --prefix=maybe"]) {
+          assertEquals((await command(line)).code, 2, line);
+        }
+        const asked = await command("del a c", { isTerminal: true, stdin: "no\n" });
+        assertMatch(`${asked.code} ${asked.stderr}`, /^1 warning: unlike etcdctl del/);
+        assertEquals(await kv.count(), 4);
+        assertMatch((await command("del a --prefix=0")).stdout, /^deleted a at/);
+        assertEquals((await command("del c b", { isTerminal: true })).stderr, "");
+        await kv.put("a", 1);
+        assertMatch((await command("del a z")).stderr, /^note: unlike etcdctl del/);
+        assertEquals((await command("get --prefix a")).stdout, "ab = 1\n");
+      },
+    );
 
-    await t.step("role add keeps the permissions of a role", async () => {
-      await command("role put shop --read shop/");
-      assertEquals((await command("role add shop")).code, 2);
-      assertMatch((await command("role list")).stdout, /shop\//);
-    });
+    await t.step(
+      "role add is rejected and leaves an existing role's permissions intact",
+      async () => {
+        await command("role put shop --read shop/");
+        assertEquals((await command("role add shop")).code, 2);
+        assertMatch((await command("role list")).stdout, /shop\//);
+      },
+    );
 
-    await t.step("a lease has the id that etcdctl prints", async () => {
+    await t.step("lease ids are accepted in etcdctl's hexadecimal form", async () => {
       const id = (await command("lease grant 1h")).stdout.trim();
       const hex = BigInt(id).toString(16).padStart(16, "0");
       await command(`put leased 1 --lease ${hex}`);
@@ -154,7 +169,7 @@ Deno.test("habits read and write, and none destroys more than with etcdctl", (t)
       assertMatch((await command("lease show 0000000000000010")).stderr, /No such lease: 16;/);
     });
 
-    await t.step("no answer shows a password", async () => {
+    await t.step("errors for --user and --password do not print the password", async () => {
       for (const flag of ["--user root:hunter2", "--user=root:hunter2", "--password=hunter2"]) {
         const { stderr } = await command(`${flag} get a`);
         assert(stderr.includes("RAFTKV_TOKEN") && !stderr.includes("hunter2"), stderr);

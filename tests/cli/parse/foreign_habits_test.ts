@@ -5,7 +5,7 @@ import { rollbackLine } from "../../../cli/bulk/rollback_line.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { withNode } from "../in_process_node.ts";
 
-Deno.test("a line of Consul or Redis is refused with our form", () =>
+Deno.test("a Consul or Redis command line is rejected with the equivalent raftkv syntax", () =>
   withNode(async ({ command }) => {
     const forms = {
       "kv get a": "raftkv get KEY",
@@ -28,7 +28,7 @@ Deno.test("a line of Consul or Redis is refused with our form", () =>
     }
   }));
 
-Deno.test("a valid line that looks like a slip succeeds with a note, and its right form without", () =>
+Deno.test("a valid command that looks like a mistake succeeds with a note, and the correct form prints no note", () =>
   withNode(async ({ command }) => {
     const given = { runProgram: () => Promise.resolve(0), files: { f: "a=1\nb=2\nc=3\n" } };
     const notes = {
@@ -52,7 +52,7 @@ Deno.test("a valid line that looks like a slip succeeds with a note, and its rig
     }
   }));
 
-Deno.test("import names a backup, an INI file and a part of etcd's keys", () =>
+Deno.test("import recognizes and points out a backup file, an INI file and a truncated etcd listing", () =>
   withNode(async ({ command }) => {
     const said = async (stdin: string | Uint8Array<ArrayBuffer>) =>
       (await command("import - --dry-run", { stdin })).stderr;
@@ -65,7 +65,7 @@ Deno.test("import names a backup, an INI file and a part of etcd's keys", () =>
     assertEquals(await said(page(true) + page(false)), "");
   }));
 
-Deno.test("a printed undo names the nodes of RAFTKV_ENDPOINTS", () =>
+Deno.test("a printed undo command includes the endpoints from RAFTKV_ENDPOINTS", () =>
   withNode(async ({ command, kv, env }) => {
     const { revision } = await kv.put("a/1", 1);
     const line = `: raftkv rollback a/ --endpoints ${env.RAFTKV_ENDPOINTS} `;
@@ -75,7 +75,7 @@ Deno.test("a printed undo names the nodes of RAFTKV_ENDPOINTS", () =>
     assertStringIncludes(stderr, `to undo this${line}`);
   }));
 
-Deno.test("neither an undo nor JSON prints characters that control a terminal", () =>
+Deno.test("undo commands and --json output escape terminal control characters", () =>
   withNode(async ({ command, kv }) => {
     const prefix = "a\x9b1";
     assertStringIncludes(

@@ -15,7 +15,7 @@ const CAUSES = [
   ["```json\n" + OBJECT, "Markdown fence"],
 ] as const;
 
-Deno.test("a comment or a fence in the first line of a JSON file is named", async (t) => {
+Deno.test("commands that read a JSON file name a leading comment or Markdown fence as the cause of the error", async (t) => {
   using folder = new TemporaryDirectory();
   await using cluster = new InProcessCluster(IN_MEMORY);
   const env = { RAFTKV_ENDPOINTS: (await cluster.start({})).url };

@@ -14,14 +14,14 @@ import { withNode } from "../in_process_node.ts";
 const now = Temporal.ZonedDateTime.from("2027-01-05T15:00[Europe/Berlin]");
 const parse = (text: string) => parseMoment(text, "--at", { now });
 
-Deno.test("a moment is a revision or a time ago", () => {
+Deno.test("parseMoment accepts a revision or a relative time such as 2 days ago", () => {
   assertEquals([parse("12"), parse("now")], [{ revision: 12 }, { agoMs: 0 }]);
   for (const text of ["48h", "2 days", "2  days ago", "-2d", "now-2d", "now - 2d", "1d24h"]) {
     assertEquals(parse(text), { agoMs: 172_800_000 }, text);
   }
 });
 
-Deno.test("a moment is a date or a time in its usual spellings", () => {
+Deno.test("parseMoment accepts dates and times in common formats", () => {
   const spellings = {
     "2027-01-04T09:30:00Z": [
       "2027-01-04T09:30:00.000Z|2027-01-04 04:30-05:00|20270104T093000Z|2027-01-04T10:30",
@@ -43,7 +43,7 @@ Deno.test("a moment is a date or a time in its usual spellings", () => {
   }
 });
 
-Deno.test("a time with several readings, or none, is refused with the accepted forms", () => {
+Deno.test("parseMoment rejects an ambiguous or invalid time and lists the accepted formats", () => {
   const faults = {
     "either order": "01/04/2027|4.1.2027|4.1.27 10:30|1/4",
     "skip or repeat": "2026-10-25 02:30|2026-03-29T02:30",
@@ -59,13 +59,13 @@ Deno.test("a time with several readings, or none, is refused with the accepted f
   }
 });
 
-Deno.test("a time that lacks its quotes is explained", async () => {
+Deno.test("an unquoted time with spaces gets a hint to quote it", async () => {
   for (const line of ["get k --at 2 days ago", "compact yesterday 14:30", "lease grant 90 min"]) {
     assertMatch((await raftkv(line.split(" "))).stderr, /put a time with spaces in quotes/, line);
   }
 });
 
-Deno.test("every setting in milliseconds takes a duration", () => {
+Deno.test("every millisecond setting accepts a duration such as 1m30s", () => {
   for (const setting of NODE_SETTINGS.filter(({ name }) => /-ms\b/.test(name))) {
     const values = ["90000", "1m30s", "1.5 min", "1.5", "0s", "99y", "1.0005s"].map(setting.parse);
     assertEquals(values, [90_000, 90_000, 90_000, null, null, null, null], setting.name);
@@ -74,12 +74,12 @@ Deno.test("every setting in milliseconds takes a duration", () => {
   assertThrows(() => loadNodeConfig({ flags: {}, env, file: null }), ConfigError, "1h30m");
 });
 
-Deno.test("the life of a certificate is whole days", () => {
+Deno.test("parseDays accepts certificate lifetimes only in whole days", () => {
   assertEquals(["90", "90d", "2y"].map((text) => parseDays(text, "--days")), [90, 90, 730]);
   assertThrows(() => parseDays("36h", "--days"), UsageError, "whole days");
 });
 
-Deno.test("a store that is younger than a time was empty then, but is not rolled back to that", () =>
+Deno.test("reads at a time before the store existed see an empty store, but rollback to that time is rejected", () =>
   withNode(async ({ command, kv, env }) => {
     assertEquals((await command("count --at 1h")).stdout, "0\n");
     assertEquals((await command("put a 1 --ttl 1h30m --timeout 1min")).code, 0);
@@ -115,13 +115,13 @@ Deno.test("a store that is younger than a time was empty then, but is not rolled
     }
   }));
 
-Deno.test("a store whose revisions have no times is not taken for an empty one", () =>
+Deno.test("reading at a time fails instead of returning nothing if revisions have no timestamps", () =>
   withNode(async ({ command, kv }) => {
     await kv.put("a", 1);
     assertMatch((await command("list --at 1ms")).stderr, /have times only from/);
   }, { "cluster-version-max": "2" }));
 
-Deno.test("a token for one prefix also sees that a young store was empty", () =>
+Deno.test("diff from a time before the store existed works with a token limited to one prefix", () =>
   withNode(async ({ command, kv, env }) => {
     await command("role put shop --read shop/");
     const RAFTKV_TOKEN = (await command("token create till --role shop")).stdout.trim();

@@ -38,7 +38,9 @@ function volume() {
 
 for (const deletesOld of [false, true]) {
   Deno.test(
-    `a volume is read in one version, if the old one is ${deletesOld ? "gone" : "left"}`,
+    `readFolder reads one consistent version of a Kubernetes volume updated mid-read (old version ${
+      deletesOld ? "gone" : "left"
+    })`,
     unlessWindows("links"),
     () => {
       using folder = volume();
@@ -52,15 +54,19 @@ for (const deletesOld of [false, true]) {
   );
 }
 
-Deno.test("a folder behind a link is read in one version", unlessWindows("links"), () => {
-  using folder = folderOf({ ...OLD, ...NEW });
-  const link = `${folder.path}/current`;
-  Deno.symlinkSync("..1", link);
-  const read = readFolder(link, onceAt("b/c", () => switchLink(link, "..2")));
-  assertEquals(textsOf(read), { "a": "2", "b/c": "2", "new": "2" });
-});
+Deno.test(
+  "readFolder reads one consistent version if the folder's symlink is switched mid-read",
+  unlessWindows("links"),
+  () => {
+    using folder = folderOf({ ...OLD, ...NEW });
+    const link = `${folder.path}/current`;
+    Deno.symlinkSync("..1", link);
+    const read = readFolder(link, onceAt("b/c", () => switchLink(link, "..2")));
+    assertEquals(textsOf(read), { "a": "2", "b/c": "2", "new": "2" });
+  },
+);
 
-Deno.test("a volume that never rests is refused", unlessWindows("links"), () => {
+Deno.test("readFolder throws if a volume keeps switching versions", unlessWindows("links"), () => {
   using folder = volume();
   let version = 1;
   const update = (name: string) => {

@@ -45,7 +45,7 @@ async function refuses(content: Content, line: number, says: string, format?: Fo
 /** Base64 of a text. */
 const b64 = (text: string) => new TextEncoder().encode(text).toBase64();
 
-Deno.test("objects with a key and a value are read one a line, in an array, or spread out", async () => {
+Deno.test("key/value objects are read as JSON lines, as an array, or pretty-printed", async () => {
   const pairs = ["raftkv", "a=1.50", 'ü="x"'];
   const objects = ['{"key": "a", "value": 1.50, "version": 3}', '{"value": "x", "key": "ü"}'];
   assertEquals(await read(objects.join("\r\n\n")), pairs);
@@ -60,7 +60,7 @@ Deno.test("objects with a key and a value are read one a line, in an array, or s
   assertEquals(await read("[]\n"), ["raftkv"]);
 });
 
-Deno.test("the names of one object are keys, whatever its values are", async () => {
+Deno.test("a single JSON object is read with its property names as keys", async () => {
   const text = '{\n  "db": {"pool": 12345678901234567890},\n  "a/b": -0, "c": "x"\n}\n';
   const pairs = ["json", 'db={"pool": 12345678901234567890}', "a/b=-0", 'c="x"'];
   assertEquals(await read(text), pairs);
@@ -68,7 +68,7 @@ Deno.test("the names of one object are keys, whatever its values are", async () 
   assertEquals(await read('{"key": "a", "value": 1}', "json"), ["json", 'key="a"', "value=1"]);
 });
 
-Deno.test("an object that lacks its key or value is no list of names", async () => {
+Deno.test("a key/value object with a missing or invalid field is rejected, not read as a plain object", async () => {
   await refuses('{"key": "a"}', 1, 'The field "value" is missing');
   await refuses('{"value": 1}', 1, 'The field "key" is missing');
   await refuses('{"id": 1, "name": "Ada"}\n{"id": 2, "name": "Alan"}\n', 1, 'The field "key"');
@@ -77,13 +77,13 @@ Deno.test("an object that lacks its key or value is no list of names", async () 
   await refuses('{"key": "a", "value": "?", "encoding": "base64"}', 1, "base64");
 });
 
-Deno.test("JSON that is cut off or broken is refused with its line", async () => {
+Deno.test("truncated or invalid JSON is rejected with its line number", async () => {
   await refuses('{"key": "a", "value": 1}\n{"key": "b", "val', 2, "Unexpected end of JSON");
   await refuses('[\n  {"key": "a", "value": "lon', 2, "Unexpected end of JSON");
   await refuses('\n{\n  "a": 1,\n  "b": nil\n}', 4, "Invalid JSON");
 });
 
-Deno.test("what people write that JSON does not have is named", async () => {
+Deno.test("JSON errors name common mistakes such as trailing commas, comments and single quotes", async () => {
   const slips = {
     '"a": 1,': "trailing comma",
     '"a": [\n1,]': "trailing comma",
@@ -101,7 +101,7 @@ Deno.test("what people write that JSON does not have is named", async () => {
   }
 });
 
-Deno.test("etcd's JSON is read from base64, as a whole or one object a line", async () => {
+Deno.test("etcd's JSON output is base64-decoded, as one response or as one object per line", async () => {
   const kv = (key: string, value: string, more = "") =>
     `{"key":"${b64(key)}","create_revision":2,"mod_revision":3,"version":1${value}${more}}`;
   const kvs = [
@@ -117,7 +117,7 @@ Deno.test("etcd's JSON is read from base64, as a whole or one object a line", as
   await refuses(`${kvs[0]}\n{"key":"a","value":"b"}`, 2, "Expected a base64 key and value of etcd");
 });
 
-Deno.test("Consul's export is read from base64, of its command and of its HTTP interface", async () => {
+Deno.test("Consul exports from its CLI and its HTTP API are base64-decoded", async () => {
   const value = b64('{"size":8}');
   const pairs = ["consul", 'db/pool="{\\"size\\":8}"', 'db/=""'];
   const small =
@@ -138,7 +138,7 @@ Deno.test("Consul's export is read from base64, of its command and of its HTTP i
   );
 });
 
-Deno.test("tables are read with commas, semicolons or tabs, with names above them or without", async () => {
+Deno.test("CSV is read with comma, semicolon or tab delimiters, with or without a header", async () => {
   const pairs = [
     "csv",
     'db.host="a,b;c"',
@@ -160,7 +160,7 @@ Deno.test("tables are read with commas, semicolons or tabs, with names above the
   assertEquals(await read("key, value\na, 1.0\n"), ["csv", 'a="1.0"']);
 });
 
-Deno.test("a table whose columns are not certain is refused", async () => {
+Deno.test("CSV with ambiguous or malformed columns is rejected", async () => {
   await refuses("a,1;2\nb,3;4\n", 1, "delimiter is ambiguous");
   await refuses("a,1,x\n", 1, "too many cells");
   await refuses("b,2\nkey,value\na,1\n", 1, "above the header");
@@ -169,7 +169,7 @@ Deno.test("a table whose columns are not certain is refused", async () => {
   await refuses("a,1\n,2\n", 2, "no key");
 });
 
-Deno.test(".env files are read as every program reads them", async () => {
+Deno.test(".env files are parsed with the usual quoting rules, and ambiguous # or $ is rejected", async () => {
   const text = `# settings
 export HOST=db.internal   # the old one
 PORT = 5432
@@ -197,7 +197,7 @@ PATH=C:\\dir\\
   await refuses("A=1\nwhat is this\n", 2, "NAME=VALUE");
 });
 
-Deno.test("what redis-cli writes is read if keys and values alternate", async () => {
+Deno.test("redis-cli CSV output is read as alternating keys and values with --format redis", async () => {
   const text = '"motd","l1\\nl2 \\"x\\"","name","Zo\\xc3\\xab","logo","\\x89PNG"\n';
   const pairs = ["redis", 'motd="l1\\nl2 \\"x\\""', 'name="Zoë"', 'logo=base64"iVBORw=="'];
   assertEquals(await read(text, "redis"), pairs);
@@ -207,7 +207,7 @@ Deno.test("what redis-cli writes is read if keys and values alternate", async ()
   await refuses('"a",NIL\n', 1, "Expected quoted strings", "redis");
 });
 
-Deno.test("etcdctl's plain lines are read only if none can be part of a longer value", async () => {
+Deno.test("etcdctl's plain output is rejected if a value might span several lines", async () => {
   const text = "a\n1\nb\n2,3\n";
   assertEquals(await read(text, "etcd-simple"), ["etcd-simple", 'a="1"', 'b="2,3"']);
   await refuses(text, 1, "-w json");
@@ -215,14 +215,14 @@ Deno.test("etcdctl's plain lines are read only if none can be part of a longer v
   await refuses("b\n1\n2\n", 3, "several lines", "etcd-simple");
 });
 
-Deno.test("YAML, and text that is nothing that is known, are refused with the way", async () => {
+Deno.test("YAML and unrecognized text are rejected with a hint to use --format", async () => {
   await refuses("# settings # all\ndb:\n  host: a\n", 1, "--format yaml");
   await refuses("---\na: 1\n", 1, "--format yaml");
   await refuses("rubbish", 1, "--format");
   await refuses('// settings\n{"a": 1}\n', 1, "comments are not allowed");
 });
 
-Deno.test("text is decoded by its byte-order mark, and never by a guess", async () => {
+Deno.test("input is decoded by its byte-order mark, and other non-UTF-8 input is rejected", async () => {
   const text = '{"key": "zoë", "value": "☃"}\n';
   const pairs = ["raftkv", 'zoë="☃"'];
   const utf16 = (isLittle: boolean) => {
@@ -258,7 +258,7 @@ Deno.test("a value of a megabyte is read in every format", heavy, async () => {
   }
 });
 
-Deno.test("a CSV value is read whole, under its key", async () => {
+Deno.test("CSV values with quotes, delimiters and newlines are read intact", async () => {
   const values = {
     'key, value\nk, "one, two"\n': "one, two",
     '"key" , "value"\r\nk," padded "\r\n': " padded ",
@@ -276,7 +276,7 @@ Deno.test("a CSV value is read whole, under its key", async () => {
   assertEquals(await read("a,1,,\nb,2,,\n"), ["csv", 'a="1"', 'b="2"']);
 });
 
-Deno.test("a line is refused if only a part of its value might be stored", async () => {
+Deno.test("an ambiguous line is rejected instead of storing only part of its value", async () => {
   for (const text of ["key,value\nk,1,2", "key,value,\nk,1,2", "key,value\nk,1,", "a,1\nk,1,"]) {
     await refuses(text, 2, "too many cells");
   }
@@ -308,7 +308,7 @@ Deno.test("blank lines in a Redis export and CRLF in etcd's lines are not data",
   assertEquals(await read("a\n1\r\n", "etcd-simple"), ["etcd-simple", 'a="1\\r"']);
 });
 
-Deno.test("a title or another delimiter in the values does not cost an error for each CSV row", () => {
+Deno.test("readCsv does not create an Error per row when there is a title or values contain another delimiter", () => {
   const errorsIn = (text: string) => {
     const { captureStackTrace } = Error;
     let count = 0;
@@ -326,7 +326,7 @@ Deno.test("a title or another delimiter in the values does not cost an error for
   }
 });
 
-Deno.test("properties have the separators, escapes and continued lines of Java", async () => {
+Deno.test(".properties files follow Java's separators, escapes and line continuations", async () => {
   const lines = ["! c", "a\\ b : x\\=\\u00df #1 ", 'c "${d}"', "e=1,\\", "   2", "f"];
   const pairs = ["properties", 'a b="x=ß #1 "', 'c="\\"${d}\\""', 'e="1,2"', 'f=""'];
   for (const end of ["\n", "\r\n", "\r"]) {
@@ -336,7 +336,7 @@ Deno.test("properties have the separators, escapes and continued lines of Java",
   await refuses("a=1\n=2", 2, "key is empty", "properties");
 });
 
-Deno.test("properties are ISO-8859-1 unless they are UTF-8, or seem to be something else", async () => {
+Deno.test(".properties files are decoded as UTF-8 or ISO-8859-1, and rejected if they look like neither", async () => {
   const file = (...value: number[]) => Uint8Array.of(0x61, 0x3d, ...value);
   assertEquals(await read(file(0xe4), "properties"), ["properties", 'a="ä"']);
   assertEquals(await read(file(0xc3, 0xa4), "properties"), ["properties", 'a="ä"']);
@@ -344,7 +344,7 @@ Deno.test("properties are ISO-8859-1 unless they are UTF-8, or seem to be someth
   await refuses(file(0xc3, 0xa4, 0xe4), 1, "not UTF-8", "properties");
 });
 
-Deno.test("properties are known by the name of the file, and in a pipe they get a note", async () => {
+Deno.test("the properties format is detected by file name, and piped input gets a --format hint", async () => {
   const text = "a=b\\:c\n";
   const given = { stdin: text, files: { "x.properties": text } };
   const run = (...args: string[]) => dryRun(args, given);
@@ -353,7 +353,7 @@ Deno.test("properties are known by the name of the file, and in a pipe they get 
   assertStringIncludes((await run("-")).stderr, "--format properties");
 });
 
-Deno.test("properties get a note for a backslash that may not be meant as an escape", async () => {
+Deno.test("a .properties file gets a note for a backslash that may not be meant as an escape", async () => {
   const args = ["-", "--format", "properties"];
   const noteOf = async (line: string) => (await dryRun(args, { stdin: `a=1\n${line}` })).stderr;
   for (const line of [String.raw`b=C:\temp\new`, String.raw`b=\d+\.`, String.raw`b="\\\x"`]) {
@@ -364,12 +364,12 @@ Deno.test("properties get a note for a backslash that may not be meant as an esc
   }
 });
 
-Deno.test("properties in quotes get a note, since a .env file would lose them", async () => {
+Deno.test("a quoted value in a .properties file gets a note about its quotes", async () => {
   const args = ["-", "--format", "properties"];
   assertStringIncludes((await dryRun(args, { stdin: 'a=1\nb="2"' })).stderr, "quotes in line 2");
 });
 
-Deno.test("a refusal names a Markdown fence, a no-break space and a missing column", async () => {
+Deno.test("input errors point out a Markdown fence, a no-break space or a missing column", async () => {
   const texts = { json: '{"a": 1}', csv: "key,value\na,1", yaml: "a: 1", properties: "a=1" };
   for (const [format, text] of Object.entries(texts)) {
     const fenced = ["```" + format, text, "```", ""].join("\r\n");

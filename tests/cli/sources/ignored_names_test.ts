@@ -12,7 +12,7 @@ async function read(text: string, format?: Format) {
 /** An object on one line, and on many. */
 const layoutsOf = (object: object) => [JSON.stringify(object), JSON.stringify(object, null, 2)];
 
-Deno.test("settings that are taken for a pair get a warning with the ignored names", async () => {
+Deno.test("a config object with key and value fields is read as one pair, with a warning listing the ignored fields", async () => {
   for (const text of layoutsOf({ host: "pg", port: 5432, key: "s3cret", value: 3 })) {
     assertEquals(await read(text), {
       keys: ["s3cret"],
@@ -27,7 +27,7 @@ Deno.test("settings that are taken for a pair get a warning with the ignored nam
   }
 });
 
-Deno.test("a name is ignored with a warning even if another program would write it", async () => {
+Deno.test("an ignored field causes a warning even if its name is used by another export format", async () => {
   const cases = [
     ["version", { key: "a", value: 1, version: "1.2" }],
     ["flags", { key: "a", value: 1, flags: "-v" }],
@@ -42,7 +42,7 @@ Deno.test("a name is ignored with a warning even if another program would write 
   }
 });
 
-Deno.test("the warning of ignored names is short and printable", async () => {
+Deno.test("the ignored-fields warning is short and has no control characters", async () => {
   const names = Array.from({ length: 100 }, (_, at) => [`\x1b\u202e${at}${"x".repeat(999)}`, 1]);
   const { warning = "" } = await read(
     JSON.stringify({ key: "a", value: 1, ...Object.fromEntries(names) }),
@@ -51,13 +51,13 @@ Deno.test("the warning of ignored names is short and printable", async () => {
   assert(warning.length < 500 && /^[ -~…]+$/.test(warning), warning);
 });
 
-Deno.test("the first line decides the warning, before the input ends", async () => {
+Deno.test("the ignored-fields warning is based on the first line, without waiting for the end of the input", async () => {
   const line = new TextEncoder().encode('{"key":"a","value":1,"host":"pg"}\n');
   const endless = new ReadableStream({ pull: (controller) => controller.enqueue(line) });
   assertStringIncludes((await openInput(endless)).warning ?? "", '"host"');
 });
 
-Deno.test("what etcd and Consul write gets no warning", async () => {
+Deno.test("etcd and Consul exports cause no ignored-fields warning", async () => {
   const kv = { key: "YQ==", create_revision: 2, mod_revision: 3, version: 1, value: "", lease: 7 };
   const indexes = { LockIndex: 1, CreateIndex: 2, ModifyIndex: 3 };
   const objects = [
@@ -71,7 +71,7 @@ Deno.test("what etcd and Consul write gets no warning", async () => {
   }
 });
 
-Deno.test("what RaftKV writes gets no warning", () =>
+Deno.test("RaftKV's own JSON output causes no ignored-fields warning", () =>
   withNode(async ({ command }) => {
     await command("put a 1 --ttl 1h");
     for (const line of ["export", "list --json", "get a --json"]) {
@@ -82,7 +82,7 @@ Deno.test("what RaftKV writes gets no warning", () =>
     }
   }));
 
-Deno.test("settings that are half a pair are refused with the advice of --format json", async () => {
+Deno.test("an object that only partly resembles a key/value pair is rejected with a hint to use --format json", async () => {
   const objects = [
     { host: "pg", key: "s3cret" },
     { host: "pg", value: "s3cret" },

@@ -14,7 +14,7 @@ Deno.test("YAML that would take too much memory is refused before it is parsed",
   assertThrows(() => readYaml(`a: ${"[".repeat(900_000)}`), TooComplex, ADVICE);
 });
 
-Deno.test("whatever makes the parser take memory is counted", () => {
+Deno.test("every memory-hungry YAML construct counts against the memory budget", () => {
   const texts = [
     `a: [${"1,".repeat(1_200)}]`,
     `a: [${"[[[[]]]],".repeat(200)}]`,
@@ -34,7 +34,7 @@ Deno.test("whatever makes the parser take memory is counted", () => {
   }
 });
 
-Deno.test("ordinary YAML of the greatest size is within the bound", () => {
+Deno.test("ordinary YAML of the maximum size fits the memory budget", () => {
   const units = [
     "service:\n  host: db.internal\n  port: 5432\n  # why\n  tags:\n    - backend\n",
     'service:\n  host: db12345.internal\n  port: 5432\n  tags: [a, b]\n  env:\n    - name: "X"\n      value: nothing\n',
@@ -44,7 +44,7 @@ Deno.test("ordinary YAML of the greatest size is within the bound", () => {
   for (const unit of units) new YamlText(unit.repeat(8_389 / unit.length), smallBudget());
 });
 
-Deno.test("merges and nesting count against the memory that parsing leaves", () => {
+Deno.test("YAML merges and nesting count against the memory budget that remains after parsing", () => {
   const members = Array.from({ length: 200 }, (_, at) => `k${at}: 1`);
   const texts = [
     `a: ${"{<<: ".repeat(30)}{${members}}${"}".repeat(30)}`,
@@ -57,7 +57,7 @@ Deno.test("merges and nesting count against the memory that parsing leaves", () 
   }
 });
 
-Deno.test("only the first of many faults is recorded", () => {
+Deno.test("the YAML parser records only the first of many warnings", () => {
   const counts: number[] = [];
   new YamlText(`[${"!x a,".repeat(100)}]`)
     .forEachDocument(({ warnings }) => counts.push(warnings.length));

@@ -2,7 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { syntaxFaultOf } from "../../../cli/sources/yaml_syntax.ts";
 import { heavy } from "../../support/heavy.ts";
 
-Deno.test("valid YAML has no fault, even if JSON could not hold it", () => {
+Deno.test("syntaxFaultOf accepts valid YAML, even if it cannot be represented as JSON", () => {
   const texts = [
     "",
     "a: 1\n---\na: 2\n---\n- b\n--- text\n...\n",
@@ -17,7 +17,7 @@ Deno.test("valid YAML has no fault, even if JSON could not hold it", () => {
   for (const text of texts) assertEquals(syntaxFaultOf(text), null, text);
 });
 
-Deno.test("invalid YAML has a fault with its line, and without its value", () => {
+Deno.test("syntaxFaultOf reports invalid YAML with its line number, without quoting the value", () => {
   const cases = {
     "\tb: hunter2": "Tabs",
     "b: hunter2: c": "Nested mappings",
@@ -37,11 +37,11 @@ Deno.test("invalid YAML has a fault with its line, and without its value", () =>
   }
 });
 
-Deno.test("a conflict is a fault even if it parses as one text", () => {
+Deno.test("syntaxFaultOf reports Git conflict markers even if they parse as a valid scalar", () => {
   assertEquals(syntaxFaultOf("<<<<<<< HEAD\r\na\r\n=======\r\nb\r\n>>>>>>> main\r\n")?.line, 1);
 });
 
-Deno.test("YAML that is too complex to check has no fault", heavy, () => {
+Deno.test("syntaxFaultOf reports no error for YAML that is too complex to check", heavy, () => {
   const texts = ["[".repeat(900_000), "[".repeat(20_000), `${"- ".repeat(20_000)}1\n]`];
   for (const text of texts) assertEquals(syntaxFaultOf(text), null);
 });

@@ -16,7 +16,7 @@ import { heavy } from "../../support/heavy.ts";
 
 const read = (text: string) => readYaml(text).map(({ key, value }) => `${key}=${value.json}`);
 
-Deno.test("YAML keeps the digits of numbers, and the text of names and words", () => {
+Deno.test("readYaml preserves the digits of numbers and the literal text of keys and strings", () => {
   const cases = {
     "a: 12345678901234567890\nb: 1.10\nc: -1e3": ["a=12345678901234567890", "b=1.10", "c=-1e3"],
     "a: no\nb: '01234'\nc: 2024-01-02\nd: 22:22": [
@@ -37,7 +37,7 @@ Deno.test("YAML keeps the digits of numbers, and the text of names and words", (
 });
 
 Deno.test(
-  "YAML that JSON would change is refused with its line, and without its value",
+  "readYaml rejects YAML that JSON cannot represent exactly, giving the line but not the value",
   heavy,
   () => {
     const levels = Array.from(
@@ -71,7 +71,7 @@ Deno.test(
   },
 );
 
-Deno.test("a file's name chooses YAML only if no other format is detected", () =>
+Deno.test("a .yaml file name selects YAML only if no other format is detected", () =>
   withNode(async ({ kv, command }) => {
     const files = { "a.yaml": "db:\n  port: 5432\n", "b.YML": "{b: 1}", "c.yaml": "c=3\n" };
     for (const name of ["a.yaml", "b.YML"]) {
@@ -83,24 +83,28 @@ Deno.test("a file's name chooses YAML only if no other format is detected", () =
     assertEquals(values, [1, "3", "four", { port: 5432 }]);
   }));
 
-Deno.test("the parser of YAML needs no variable, and prints nothing for one", heavy, async () => {
-  using files = new TemporaryDirectory();
-  const line = [
-    MAIN,
-    "import",
-    files.write("a.yaml", "a: secret"),
-    "--dry-run",
-    "--json",
-    "--skip=1",
-  ];
-  for (const permission of ["--allow-env=RAFTKV_*,NO_*,WS_*", "--allow-env"]) {
-    const args = ["run", "--no-prompt", "--allow-read", permission, ...line];
-    const { stdout, stderr } = await run(Deno.execPath(), args, { env: { LOG_STREAM: "1" } });
-    assertEquals(stdout, '{"count":0,"leased":0,"format":"yaml"}\n', stderr);
-  }
-});
+Deno.test(
+  "YAML import works with restricted env permissions, and prints no debug output if LOG_STREAM is set",
+  heavy,
+  async () => {
+    using files = new TemporaryDirectory();
+    const line = [
+      MAIN,
+      "import",
+      files.write("a.yaml", "a: secret"),
+      "--dry-run",
+      "--json",
+      "--skip=1",
+    ];
+    for (const permission of ["--allow-env=RAFTKV_*,NO_*,WS_*", "--allow-env"]) {
+      const args = ["run", "--no-prompt", "--allow-read", permission, ...line];
+      const { stdout, stderr } = await run(Deno.execPath(), args, { env: { LOG_STREAM: "1" } });
+      assertEquals(stdout, '{"count":0,"leased":0,"format":"yaml"}\n', stderr);
+    }
+  },
+);
 
-Deno.test("empty documents may surround the one that is read", () => {
+Deno.test("readYaml ignores empty documents before and after the real document", () => {
   const texts = [
     "a: 1\n---",
     "a: 1\r\n---\r\n",
@@ -112,25 +116,25 @@ Deno.test("empty documents may surround the one that is read", () => {
   assertEquals(readYaml("---\n---\na: 1")[0]?.line, 3);
 });
 
-Deno.test("several documents are refused with the advice to sync their folder", () => {
+Deno.test("readYaml rejects multiple documents and suggests raftkv sync", () => {
   for (const second of ["b: 1", "null", "''", "!!str", "{}", "|"]) {
     const text = `a: 1\n---\n---\n${second}\n`;
     assertEquals(assertThrows(() => read(text), BadLine, "raftkv sync FOLDER PREFIX").line, 3);
   }
 });
 
-Deno.test("an unknown directive is not quoted", () => {
+Deno.test("the error for an unknown YAML directive does not quote the directive", () => {
   const { message } = assertThrows(() => read("%hunter2\n---\na: 1"), BadLine, "directive");
   assertEquals(message.includes("hunter2"), false);
 });
 
-Deno.test("nesting that overflows the stack is refused as such", () => {
+Deno.test("YAML nesting that overflows the stack is rejected as nested too deeply", () => {
   for (const text of [`a:\n${"- ".repeat(20_000)}1\nb: 1`, `a: ${"[".repeat(20_000)}`]) {
     assertThrows(() => read(text), BadLine, "nested too deeply");
   }
 });
 
-Deno.test("the memory that a caller needs for each pair counts against the bound", async () => {
+Deno.test("the caller's bytesPerPair counts against the YAML memory budget", async () => {
   const open = (bytesPerPair: number) =>
     openInput(new Blob(["a: 1\nb: 2\n"]).stream(), { format: "yaml", bytesPerPair });
   assertEquals((await open(2 ** 20)).end, 2);

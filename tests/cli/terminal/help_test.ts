@@ -18,7 +18,7 @@ Deno.test("the help names every command", async () => {
   assertEquals((await raftkv(["-h"])).stdout, stdout);
 });
 
-Deno.test("every command has help with an example, under two spellings, whatever else is wrong", async () => {
+Deno.test("every command prints its usage and examples for both --help and help COMMAND, even with an invalid flag", async () => {
   for (const { path, command } of walk(COMMANDS)) {
     const [words, examples] = [path.split(" "), examplesOf(command)];
     const { code, stdout } = await raftkv([...words, "--help", "--bogus"]);
@@ -39,7 +39,7 @@ Deno.test("the help of a subcommand lists only its own flags", async () => {
   assert(!(await raftkv(["member", "list", "--help"])).stdout.includes("--learner"));
 });
 
-Deno.test("every example is a line the program understands", async () => {
+Deno.test("every example in the help parses as a valid command line", async () => {
   for (const command of COMMANDS) {
     for (const { line, meaning } of examplesOf(command)) {
       assert(meaning !== "", line);
@@ -50,7 +50,7 @@ Deno.test("every example is a line the program understands", async () => {
   }
 });
 
-Deno.test("an unknown command is wrong usage, with a guess at what was meant", async () => {
+Deno.test("an unknown command exits 2 and suggests the closest command", async () => {
   assertEquals(await raftkv(["stauts"]).then(({ code, stderr }) => ({ code, stderr })), {
     code: 2,
     stderr: 'error: Unknown command "stauts"; did you mean status? (see raftkv --help)\n',
@@ -67,7 +67,7 @@ Deno.test("an unknown command is wrong usage, with a guess at what was meant", a
   });
 });
 
-Deno.test("what other tools call a command leads to its name here", async () => {
+Deno.test("a command name from another tool, such as set or rm, gets a did-you-mean suggestion", async () => {
   const { stderr } = await raftkv(["set", "a", "b"]);
   assertEquals(stderr, 'error: Unknown command "set"; did you mean put? (see raftkv --help)\n');
   for (const [foreign, own] of Object.entries({ rm: "del", backup: "snapshot", ping: "health" })) {
@@ -75,14 +75,14 @@ Deno.test("what other tools call a command leads to its name here", async () => 
   }
 });
 
-Deno.test("wrong usage of a command points to that command's help", async () => {
+Deno.test("a usage error points to that command's --help", async () => {
   const { code, stderr } = await raftkv(["get"]);
   assertEquals(code, 2);
   assertEquals(stderr, "error: Too few arguments: raftkv get KEY (see raftkv get --help)\n");
   assertEquals((await raftkv(["get", "a", "--timeout", "soon"])).code, 2);
 });
 
-Deno.test("the version is that of the package", async () => {
+Deno.test("version and --version print the version in cli/deno.json", async () => {
   const meta: { version: string } = JSON.parse(await Deno.readTextFile("cli/deno.json"));
   assertEquals((await raftkv(["version"])).stdout, `raftkv ${meta.version}\n`);
   assertEquals((await raftkv(["--version"])).stdout, `raftkv ${meta.version}\n`);
@@ -103,6 +103,6 @@ Deno.test("the help has groups and fits a terminal of 60 columns", async () => {
   }
 });
 
-Deno.test("each command is listed under its own name", () => {
+Deno.test("the names of the loaded commands match COMMAND_NAMES", () => {
   assertEquals(COMMANDS.map(({ name }) => name), COMMAND_NAMES);
 });

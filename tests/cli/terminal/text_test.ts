@@ -32,7 +32,7 @@ Deno.test("the status of a cluster with millions of entries fits a terminal of 8
   for (const line of text.split("\n")) assert(line.length <= 80, `${line.length}: ${line}`);
 });
 
-Deno.test("durations are above nothing, and seconds without a unit", () => {
+Deno.test("parseDurationMs accepts only positive durations and defaults to seconds", () => {
   const cases: readonly (readonly [string, number | null])[] = [
     ["500ms", 500],
     ["5s", 5_000],
@@ -49,7 +49,7 @@ Deno.test("durations are above nothing, and seconds without a unit", () => {
   for (const [text, durationMs] of cases) assertEquals(parseDurationMs(text), durationMs, text);
 });
 
-Deno.test("text is shown as it is, unless it would break the line or steer the terminal", () => {
+Deno.test("printable leaves text unchanged unless it contains newlines or terminal control characters", () => {
   assertEquals(printable("postgres.internal"), "postgres.internal");
   assertEquals(printable('ü "☃" \\'), 'ü "☃" \\');
   assertEquals(printable("a\nb"), '"a\\nb"');
@@ -63,7 +63,7 @@ Deno.test("text is shown as it is, unless it would break the line or steer the t
   assertEquals(printableValue(rawJson('"\\ud800x"')), '"\\ud800x"');
 });
 
-Deno.test("the distance of words counts letters changed, added, lost and swapped", () => {
+Deno.test("levenshteinDistance counts substitutions, insertions, deletions and transpositions", () => {
   const cases: readonly (readonly [string, string, number])[] = [
     ["", "", 0],
     ["", "abc", 3],
@@ -81,7 +81,7 @@ Deno.test("the distance of words counts letters changed, added, lost and swapped
   }
 });
 
-Deno.test("a near miss is answered by the word that was meant, a far one by silence", () => {
+Deno.test("closestString returns the nearest word for a typo, and undefined if none is close", () => {
   const words = ["put", "get", "status", "import", "export"];
   assertEquals(closestString("stauts", words), "status");
   assertEquals(closestString("improt", words), "import");
@@ -98,7 +98,7 @@ Deno.test("columns are as wide as their widest cell", () => {
   ]);
 });
 
-Deno.test("progress shows a bar where the end is known, and fits its line", () => {
+Deno.test("progressLine shows a bar only if the total is known, and fits the given width", () => {
   const state = { count: 1_234, bytes: 50, bytesTotal: 100, elapsedMs: 500 };
   assertEquals(progressLine(state, 80), "[############------------]  50%  1,234 keys, 2,468/s");
   assertEquals(progressLine({ ...state, bytesTotal: undefined }, 80), "1,234 keys, 2,468/s");
@@ -110,7 +110,7 @@ Deno.test("progress shows a bar where the end is known, and fits its line", () =
   assertEquals(progressLine(state, 10).length, 9);
 });
 
-Deno.test("no value steers the reader's terminal, however deep it hides", () => {
+Deno.test("printableValue escapes terminal control characters nested inside JSON", () => {
   assertEquals(
     printableValue(rawJson('{"deep":["\u009b31m\u202e"]}')),
     '{"deep":["\\u009b31m\\u202e"]}',

@@ -17,7 +17,7 @@ const POD = bytesOf("k8s\0\n\x02v1\x12\x03Pod\xff\x1b[2Jnginx");
 const READABLE = "23 bytes |k8s...v1..Pod..[2Jnginx|";
 const TERMINAL = { isTerminal: true };
 
-Deno.test("on a terminal no two values look the same", () => {
+Deno.test("terminalValue quotes strings so that they cannot be mistaken for numbers, JSON or bytes", () => {
   const shown = {
     "5": "5",
     '"5"': '"5"',
@@ -40,16 +40,16 @@ Deno.test("on a terminal no two values look the same", () => {
   }
 });
 
-Deno.test("the readable parts of bytes cannot steer the terminal or turn the line", () => {
+Deno.test("describeBytes replaces control and bidirectional characters with dots", () => {
   const bytes = new TextEncoder().encode("Zoë\x1b\x9b\u202e\u2028\u0301\u05d0\r東");
   assertEquals(describeBytes(bytes), `${bytes.length} bytes |Zoë.......東|`);
 });
 
-Deno.test("a dump fits a narrow terminal", () => {
+Deno.test("hexdump uses shorter rows on a narrow terminal", () => {
   assertEquals(hexdump(POD, 60)[1], "00000008  12 03 50 6f 64 ff 1b 5b  |..Pod..[|");
 });
 
-Deno.test("[system] a dump is that of hexdump -C", needs("hexdump"), async () => {
+Deno.test("[system] hexdump matches the output of hexdump -C", needs("hexdump"), async () => {
   using files = new TemporaryDirectory();
   const all = Uint8Array.from({ length: 256 }, (_, byte) => byte);
   for (const bytes of [POD, all, all.subarray(0, 8), new Uint8Array(100), new Uint8Array(64)]) {
@@ -60,7 +60,7 @@ Deno.test("[system] a dump is that of hexdump -C", needs("hexdump"), async () =>
   }
 });
 
-Deno.test("every command shows the readable parts of bytes on a terminal, and only there", async () => {
+Deno.test("commands show the readable parts of binary values on a terminal, and an encoded form in a pipe", async () => {
   using data = new TemporaryDirectory();
   await withNode(async ({ command, kv, env }) => {
     await kv.put("pod", POD);

@@ -34,7 +34,7 @@ async function fill(kv: Client, keys: readonly string[]): Promise<number> {
 const numbered = (prefix: string, length: number) =>
   Array.from({ length }, (_, at) => prefix + `${at}`.padStart(5, "0"));
 
-Deno.test("a rollback restores exact values, and a rollback of it the state before", async () => {
+Deno.test("applyRollback restores exact values, and a second rollback undoes the first", async () => {
   await using kv = await RaftKV.open();
   const lease = await kv.lease({ ttl: 600 });
   await kv.put("p/digits", rawJson('{"b":12345678901234567890,"a":1.0}'));
@@ -62,7 +62,7 @@ Deno.test("a rollback restores exact values, and a rollback of it the state befo
   assertEquals([await contentOf(kv, "p/"), await kv.count({ prefix: "q" })], [after, 1]);
 });
 
-Deno.test("a rollback skips and lists locks, ended leases and keys that change meanwhile", async () => {
+Deno.test("a rollback skips and lists locks, keys of ended leases and keys changed after planning", async () => {
   await using kv = await RaftKV.open();
   const [early, late] = [await kv.lease({ ttl: 600 }), await kv.lease({ ttl: 600 })];
   const lock = await kv.lock("old");
@@ -91,7 +91,7 @@ Deno.test("a rollback skips and lists locks, ended leases and keys that change m
   await held.release();
 });
 
-Deno.test("a rollback touches a key that a lease holds now only if it is told to", async () => {
+Deno.test("a rollback changes a currently leased key only with includeLeased", async () => {
   await using kv = await RaftKV.open();
   const lease = await kv.lease({ ttl: 600 });
   await kv.put("freed", "old", { lease });
@@ -127,7 +127,7 @@ Deno.test("a rollback touches a key that a lease holds now only if it is told to
   assertEquals(await values(), ["freed old", "late 4", "overwritten 11"]);
 });
 
-Deno.test("a resumed rollback writes the rest, and keeps what others did since", async () => {
+Deno.test("a resumed rollback writes the remaining keys and keeps other clients' later writes", async () => {
   await using kv = await RaftKV.open();
   const to = await fill(kv, numbered("k/", 1_100));
   await kv.deleteRange({ prefix: "k/" });
@@ -148,47 +148,55 @@ Deno.test("a resumed rollback writes the rest, and keeps what others did since",
   assertEquals(await kv.count({ prefix: "k/" }), 1_101);
 });
 
-Deno.test("entries at the limits are restored, and larger ones are listed", heavy, async () => {
-  await using kv = await RaftKV.open();
-  const { keyBytesMax, valueBytesMax } = LIMITS;
-  const bytes = (size: number) => new RawValue(`"${new Uint8Array(size).toBase64()}"`, "base64");
-  const text = (part: string, count: number) => rawJson(JSON.stringify(part.repeat(count)));
-  const to: PastEntry[] = [
-    { key: "\x01".repeat(keyBytesMax), raw: text("\0", 257_000) },
-    { key: "a", raw: bytes(valueBytesMax) },
-    { key: "b", raw: text("é", valueBytesMax / 2) },
-    { key: "c", raw: bytes(valueBytesMax + 1) },
-    { key: "d", raw: text("\0", 300_000) },
-    { key: "é".repeat(keyBytesMax / 2 + 1), raw: rawJson("1") },
-  ];
-  const { restored, skipped } = await kv.applyRollback(await kv.planRollback({ prefix: "", to }));
-  assertEquals(skipped, to.slice(3).map(({ key }) => ({ key, reason: "too_large" as const })));
-  assertEquals(restored, 3);
-  for (const { key, raw } of to.slice(0, 3)) assert((await kv.get(key))?.raw.json === raw.json);
-});
+Deno.test(
+  "a rollback restores entries at the size limits, and skips larger entries as too_large",
+  heavy,
+  async () => {
+    await using kv = await RaftKV.open();
+    const { keyBytesMax, valueBytesMax } = LIMITS;
+    const bytes = (size: number) => new RawValue(`"${new Uint8Array(size).toBase64()}"`, "base64");
+    const text = (part: string, count: number) => rawJson(JSON.stringify(part.repeat(count)));
+    const to: PastEntry[] = [
+      { key: "\x01".repeat(keyBytesMax), raw: text("\0", 257_000) },
+      { key: "a", raw: bytes(valueBytesMax) },
+      { key: "b", raw: text("é", valueBytesMax / 2) },
+      { key: "c", raw: bytes(valueBytesMax + 1) },
+      { key: "d", raw: text("\0", 300_000) },
+      { key: "é".repeat(keyBytesMax / 2 + 1), raw: rawJson("1") },
+    ];
+    const { restored, skipped } = await kv.applyRollback(await kv.planRollback({ prefix: "", to }));
+    assertEquals(skipped, to.slice(3).map(({ key }) => ({ key, reason: "too_large" as const })));
+    assertEquals(restored, 3);
+    for (const { key, raw } of to.slice(0, 3)) assert((await kv.get(key))?.raw.json === raw.json);
+  },
+);
 
-Deno.test("the keys of etcd's locks are known by their lease", () => {
+Deno.test("isClaimKey recognizes an etcd lock key by the lease id in its name", () => {
   assert(isClaimKey("/jobs/lock/1a", "26"));
   assert(isClaimKey("/jobs/lock/694d8f0c7a2b3c01", `${2 ** 52 + 5}`));
   assert(!isClaimKey("services/1b", "26") && !isClaimKey("/jobs/lock/1a", undefined));
 });
 
-Deno.test("a prefix goes in one transaction if it fits, and else in batches", heavy, async () => {
-  await using kv = await RaftKV.open();
-  const long = numbered(`long/${"x".repeat(2_000)}`, 600);
-  await fill(kv, ["few/a", "few/b", "many", "many0", ...numbered("many/", 4_100), ...long]);
-  const few = await kv.deletePrefix("few/");
-  assertEquals([few.deleted, few.batches, few.firstRevision], [2, 1, few.revision]);
-  for (const [prefix, count] of [["many/", 4_100], ["long/", 600]] as const) {
-    const { deleted, batches, firstRevision } = await kv.deletePrefix(prefix);
-    assertEquals([deleted, batches > 1], [count, true]);
-    assertEquals(await kv.count({ prefix, revision: firstRevision - 1 }), count);
-  }
-  assertEquals((await kv.listKeys()).items.map(({ key }) => key), ["many", "many0"]);
-  await assertRejects(() => kv.deletePrefix(""), TypeError);
-});
+Deno.test(
+  "deletePrefix uses one transaction if the keys fit, and batches otherwise",
+  heavy,
+  async () => {
+    await using kv = await RaftKV.open();
+    const long = numbered(`long/${"x".repeat(2_000)}`, 600);
+    await fill(kv, ["few/a", "few/b", "many", "many0", ...numbered("many/", 4_100), ...long]);
+    const few = await kv.deletePrefix("few/");
+    assertEquals([few.deleted, few.batches, few.firstRevision], [2, 1, few.revision]);
+    for (const [prefix, count] of [["many/", 4_100], ["long/", 600]] as const) {
+      const { deleted, batches, firstRevision } = await kv.deletePrefix(prefix);
+      assertEquals([deleted, batches > 1], [count, true]);
+      assertEquals(await kv.count({ prefix, revision: firstRevision - 1 }), count);
+    }
+    assertEquals((await kv.listKeys()).items.map(({ key }) => key), ["many", "many0"]);
+    await assertRejects(() => kv.deletePrefix(""), TypeError);
+  },
+);
 
-Deno.test("the history of a key has that key alone, in pages, with times that lead back", async () => {
+Deno.test("history pages through one key's versions, with timestamps that revisionAt maps back to revisions", async () => {
   await using kv = await RaftKV.open();
   await until("times", async () => (await kv.status()).clusterVersion === STATE_VERSIONS.latest);
   const first = await kv.put("k", rawJson("12345678901234567890"));

@@ -4,7 +4,7 @@ import { escapeBytes } from "@raftkv/core/codec";
 import { keyFromBytes } from "@raftkv/core/kv";
 import fc from "fast-check";
 
-Deno.test("keys compare as their bytes do, whether or not those are UTF-8", () => {
+Deno.test("compareKeys orders keys by their bytes, whether or not they are valid UTF-8", () => {
   const encoded = fc.string({ unit: "binary", maxLength: 2 })
     .map((text) => [...new TextEncoder().encode(text)]);
   const part = fc.oneof(encoded, fc.array(fc.integer({ min: 0, max: 255 }), { maxLength: 2 }));

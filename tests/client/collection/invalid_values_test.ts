@@ -29,7 +29,7 @@ async function take(events: AsyncIterator<WatchEvent<number>>, count: number): P
   return seen;
 }
 
-Deno.test("reads skip an invalid value, which does not count against maxItems", async () => {
+Deno.test("with onInvalid, get and list skip invalid values, which do not count against maxItems", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const { ports, reported } = await portsOf(kv);
   const names = (maxItems: number) => Array.fromAsync(ports.list({ maxItems }), ({ key }) => key);
@@ -38,7 +38,7 @@ Deno.test("reads skip an invalid value, which does not count against maxItems", 
   assertEquals([await ports.get("a"), reported.at(-1)], [null, "a"]);
 });
 
-Deno.test("a watch deletes a key whose value becomes invalid, and puts it when it is mended", async () => {
+Deno.test("a collection watch emits a delete when a value becomes invalid, and a put when it is valid again", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const { ports, reported } = await portsOf(kv);
   const events = ports.watch({ initial: true, prevKv: true });
@@ -55,7 +55,7 @@ Deno.test("a watch deletes a key whose value becomes invalid, and puts it when i
   ]);
 });
 
-Deno.test("an invalid value still fails a write, an update, and a collection that does not skip", async () => {
+Deno.test("put and update throw SchemaError despite onInvalid, and so do reads if onInvalid is absent or rejects", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const { ports } = await portsOf(kv);
   await assertRejects(() => ports.put("e", 0.5), SchemaError);

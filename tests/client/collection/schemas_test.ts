@@ -29,7 +29,7 @@ type Flat<T> = { [Name in keyof T]: T[Name] };
 /** Does not compile unless the two types are one. */
 function isThatType<_ extends true>(): void {}
 
-Deno.test("the types of a collection are those of its schema, whoever made it", async () => {
+Deno.test("a collection infers its input and output types from a zod, valibot or arktype schema", async () => {
   await using kv = connect({ endpoints: ["http://n1.test"] });
   const [zod, valibot, arktype] = [
     kv.collection("limits/", ofZod),
@@ -60,7 +60,7 @@ for (
     ["arktype", (kv: Kv) => kv.collection("limits/", ofArktype)],
   ] as const
 ) {
-  Deno.test(`a schema of ${vendor} keeps out what does not fit, and fills in what is left out`, async () => {
+  Deno.test(`a collection with a schema from ${vendor} rejects invalid values and fills in defaults`, async () => {
     const cluster = new FakeCluster();
     await using kv = connect({ endpoints: cluster.urls, fetch: cluster.fetch, discover: false });
     const limits = collectionOf(kv);

@@ -20,7 +20,7 @@ function keepWatching(kv: Client): void {
 }
 
 for (const transport of TRANSPORTS) {
-  Deno.test(`${transport}: a dial outlives the attempts that wait for it`, async () => {
+  Deno.test(`${transport}: a slow dial continues after its request times out, and serves a later request`, async () => {
     const network = new FakeNetwork(1);
     network.set({ dialMs: 2_500 });
     await using kv = network.connect(transport);
@@ -29,7 +29,7 @@ for (const transport of TRANSPORTS) {
     assertEquals(network.dials, transport === "HTTP" ? 1 : 2);
   });
 
-  Deno.test(`${transport}: a dial of 8 seconds fits into a request of 10`, async () => {
+  Deno.test(`${transport}: a request with a 10-second timeout succeeds although dialing takes 8 seconds`, async () => {
     const network = new FakeNetwork();
     network.set({ dialMs: 8_000 });
     await using kv = network.connect(transport);
@@ -38,7 +38,7 @@ for (const transport of TRANSPORTS) {
     assertLess(network.time.nowMs(), transport === "HTTP" ? 9_100 : 8_600);
   });
 
-  Deno.test(`${transport}: a silent node is dialed at a constant rate, and is used once it is back`, async () => {
+  Deno.test(`${transport}: an unresponsive node is redialed at a bounded rate, and is used once it recovers`, async () => {
     const network = new FakeNetwork(1);
     const { time, routes: [route] } = network;
     await using kv = network.connect(transport);
@@ -60,7 +60,7 @@ for (const transport of TRANSPORTS) {
     assertLess(time.nowMs(), 180_000 + 3_600);
   });
 
-  Deno.test(`${transport}: a connection that the network has forgotten costs one share`, async () => {
+  Deno.test(`${transport}: a silently dropped connection delays a write by only about a third of its timeout`, async () => {
     for (const size of [1, 3]) {
       const network = new FakeNetwork(size);
       const { time } = network;
@@ -74,7 +74,7 @@ for (const transport of TRANSPORTS) {
     }
   });
 
-  Deno.test(`${transport}: an idle client soon has no timer and no dial left`, async () => {
+  Deno.test(`${transport}: an idle client soon has no pending timers or dials`, async () => {
     const network = new FakeNetwork();
     const { time, routes } = network;
     network.silence(routes[2]!);
@@ -83,7 +83,7 @@ for (const transport of TRANSPORTS) {
     assertEquals([time.pending, routes[2]!.connections.size], [0, 0]);
   });
 
-  Deno.test(`${transport}: a slow cluster gets no more connections as time goes on`, async () => {
+  Deno.test(`${transport}: the client does not keep opening new connections to a slow cluster`, async () => {
     const network = new FakeNetwork();
     const { time } = network;
     await using kv = network.connect(transport);
@@ -98,7 +98,7 @@ for (const transport of TRANSPORTS) {
   });
 }
 
-Deno.test("a watch leaves a silent leader as soon as a write has", async () => {
+Deno.test("a watch moves to the new leader as soon as a write has failed over from the unresponsive leader", async () => {
   const network = new FakeNetwork();
   const { cluster, time } = network;
   await using kv = network.connect("WebSocket");
@@ -111,7 +111,7 @@ Deno.test("a watch leaves a silent leader as soon as a write has", async () => {
   assertEquals(network.watched, ["n1", "n2"]);
 });
 
-Deno.test("the watches of a socket that is lost move to one new socket", async () => {
+Deno.test("all watches of a lost WebSocket move to a single new WebSocket", async () => {
   // After the short timeout, one request over HTTP shows that the node is up.
   for (const [timeoutMs, dials] of [[500, 3], [10_000, 2]] as const) {
     const network = new FakeNetwork(1);
@@ -126,14 +126,14 @@ Deno.test("the watches of a socket that is lost move to one new socket", async (
   }
 });
 
-Deno.test("the client's own questions open no socket", async () => {
+Deno.test("the client's background requests to other nodes open no extra WebSocket", async () => {
   const network = new FakeNetwork();
   await using kv = network.connect("WebSocket");
   await network.time.run(kv.put("a", 1));
   assertEquals([network.dials, network.sockets], [3, 1]);
 });
 
-Deno.test("a repeat is not sent when the first attempt has its response", async () => {
+Deno.test("a retry that waits for a slow dial is dropped once the first attempt gets its response", async () => {
   const network = new FakeNetwork(1);
   network.set({ dialMs: 5_000 });
   await using kv = network.connect("HTTP");
@@ -142,7 +142,7 @@ Deno.test("a repeat is not sent when the first attempt has its response", async 
   assertEquals(network.cluster.sessions.size, 1);
 });
 
-Deno.test("a request gets past a forgotten socket and a forgotten HTTP connection", async () => {
+Deno.test("a write succeeds after both the WebSocket and the HTTP connection were silently dropped", async () => {
   const network = new FakeNetwork(1);
   await using kv = network.connect("WebSocket");
   await network.time.run(Promise.all([kv.put("a", 1), kv.health()]));
@@ -150,7 +150,7 @@ Deno.test("a request gets past a forgotten socket and a forgotten HTTP connectio
   await network.time.run(kv.put("a", 2));
 });
 
-Deno.test("many requests wait for one slow socket", async () => {
+Deno.test("concurrent requests share one slowly opening WebSocket instead of each dialing", async () => {
   const network = new FakeNetwork(1);
   network.set({ dialMs: 2_500 });
   await using kv = network.connect("WebSocket");
@@ -159,7 +159,7 @@ Deno.test("many requests wait for one slow socket", async () => {
 });
 
 for (const proxy of ["refuses", "swallows"] as const) {
-  Deno.test(`a proxy that ${proxy} WebSockets delays only the first request, and is asked ever more rarely`, async () => {
+  Deno.test(`a proxy that ${proxy} WebSockets delays only the first request, and redials back off`, async () => {
     const network = new FakeNetwork(1);
     const { time } = network;
     network.set({ proxy });
@@ -177,7 +177,7 @@ for (const proxy of ["refuses", "swallows"] as const) {
 }
 
 Deno.test(
-  "clients whose sockets are refused do not all dial again at the same time",
+  "clients whose WebSockets are refused redial with jitter",
   heavy,
   async () => {
     const lastDials = new Set<number>();
@@ -203,7 +203,7 @@ async function behindDns() {
   return { network, time: network.time, route: network.routes[0]!, dns, kv };
 }
 
-Deno.test("a silent node is not dialed again while its lookup has no answer", async () => {
+Deno.test("an unresponsive node is not redialed while its DNS lookup is pending", async () => {
   const { network, time, route, dns, kv } = await behindDns();
   network.silence(route);
   dns.isSilent = true;
@@ -218,7 +218,7 @@ Deno.test("a silent node is not dialed again while its lookup has no answer", as
   await kv.close();
 });
 
-Deno.test("a node that responds on one connection is not held back by a dial without DNS", async () => {
+Deno.test("a dial stuck on DNS does not block requests on a working connection to the same node", async () => {
   const { network, time, route, dns, kv } = await behindDns();
   [route.dialMs, route.responseMs, dns.isSilent] = [Infinity, 100, true];
   for (let count = 0; count < 300; count++) {

@@ -10,7 +10,7 @@ function keepingNetwork(): FakeNetwork {
   return Object.assign(new FakeNetwork(1), { keepsSockets: true });
 }
 
-Deno.test("requests after a pause share the socket, which holds nothing alive between them", async () => {
+Deno.test("requests reuse one WebSocket across pauses, and the idle socket does not keep the process alive", async () => {
   const network = keepingNetwork();
   const { time, referenced } = network;
   await using kv = network.connect("WebSocket");
@@ -24,7 +24,7 @@ Deno.test("requests after a pause share the socket, which holds nothing alive be
   }
 });
 
-Deno.test("a watch that nobody reads holds the process alive until its signal ends it", async () => {
+Deno.test("an unread watch keeps the process alive until its signal aborts", async () => {
   const network = keepingNetwork();
   const { time, referenced } = network;
   await using kv = network.connect("WebSocket");
@@ -45,7 +45,7 @@ Deno.test("a socket that cannot be unreferenced closes when the client is idle",
   assertEquals([network.referenced.size, network.time.pending], [0, 0]);
 });
 
-Deno.test("a dead socket is left although every request is aborted early", async () => {
+Deno.test("the client replaces a dead socket even if every request is aborted before it times out", async () => {
   const network = keepingNetwork();
   const { time } = network;
   await using kv = network.connect("WebSocket");
@@ -60,7 +60,7 @@ Deno.test("a dead socket is left although every request is aborted early", async
   assertEquals(value, 1);
 });
 
-Deno.test("an idle socket that has died unnoticed takes no administrative request, and none after a long pause", async () => {
+Deno.test("a silently dead idle socket is not used for an admin request, nor for any request after a long pause", async () => {
   for (const [pauseMs, isAdmin] of [[1_000, true], [60_000, false]] as const) {
     const network = keepingNetwork();
     const { time, cluster } = network;
@@ -76,7 +76,7 @@ Deno.test("an idle socket that has died unnoticed takes no administrative reques
   }
 });
 
-Deno.test("a socket that was silent for ten seconds is checked before a write or a watch", async () => {
+Deno.test("a socket that was idle for ten seconds is checked for liveness before a write or a watch", async () => {
   for (const isWatch of [false, true]) {
     const network = keepingNetwork();
     const { time } = network;
@@ -89,7 +89,7 @@ Deno.test("a socket that was silent for ten seconds is checked before a write or
   }
 });
 
-Deno.test("writes keep the order in which they began, from the start and after a pause", async () => {
+Deno.test("concurrent writes are applied in call order, on a new socket and after a pause", async () => {
   const network = keepingNetwork();
   const { time, cluster } = network;
   await using kv = network.connect("WebSocket");
@@ -102,7 +102,7 @@ Deno.test("writes keep the order in which they began, from the start and after a
   assertEquals(network.dials, 1);
 });
 
-Deno.test("closing a client ends a watch over HTTP that nobody reads", async () => {
+Deno.test("closing a client aborts an unread HTTP watch", async () => {
   const network = new FakeNetwork(1);
   const signals: AbortSignal[] = [];
   const fetch = (_url: string, { signal }: RequestInit) => {
@@ -117,7 +117,7 @@ Deno.test("closing a client ends a watch over HTTP that nobody reads", async () 
   assertEquals(signals.map(({ aborted }) => aborted), [true]);
 });
 
-Deno.test("watches beyond the limit of a socket take another", heavy, async () => {
+Deno.test("watches beyond the per-socket limit open another WebSocket", heavy, async () => {
   const network = keepingNetwork();
   await using kv = network.connect("WebSocket");
   const watches = Array.from({ length: 2_001 }, () => kv.watch({ revision: 1, bookmarks: true }));

@@ -4,7 +4,7 @@ import { needs } from "../../support/needs.ts";
 import { bundle } from "../contract/bundle.ts";
 
 Deno.test(
-  "[system] clients in Deno and Node wait for a slow lookup, and pile up none that are silent",
+  "[system] clients in Deno and Node wait for a slow DNS lookup, and do not pile up unanswered lookups",
   needs(NETWORK_NAMESPACES, "node"),
   async () => {
     using directory = new TemporaryDirectory();

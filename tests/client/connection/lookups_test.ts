@@ -9,7 +9,7 @@ function standIns() {
   return { answers, time, lookups };
 }
 
-Deno.test("a suspected host has one lookup at a time, which holds back no other host", async () => {
+Deno.test("a host suspected of DNS trouble has one lookup at a time, which does not block other hosts", async () => {
   const { answers, time, lookups } = standIns();
   for (const port of [1, 2]) lookups.suspect(`http://n1.test:${port}`);
   assertEquals(lookups.obstacleOf("http://n1.test"), "DNS has not answered the lookup of n1.test");
@@ -21,7 +21,7 @@ Deno.test("a suspected host has one lookup at a time, which holds back no other 
   assertEquals(answers.length, 2);
 });
 
-Deno.test("after an address, all clients that have waited may dial", async () => {
+Deno.test("a successful DNS lookup unblocks waiting dials", async () => {
   const { answers, time, lookups } = standIns();
   lookups.suspect("http://n1.test");
   answers[0]!(true);
@@ -33,7 +33,7 @@ Deno.test("after an address, all clients that have waited may dial", async () =>
   assertEquals(answers.length, 2);
 });
 
-Deno.test("a lookup that cannot run holds back no dial", async () => {
+Deno.test("a DNS lookup that throws, as without permission, does not block dials", async () => {
   const time = new VirtualTime();
   const lookups = new StandInLookups(() => Promise.reject(new Error("No permission")), time);
   lookups.suspect("http://n1.test");
@@ -41,7 +41,7 @@ Deno.test("a lookup that cannot run holds back no dial", async () => {
   assertEquals(lookups.obstacleOf("http://n1.test"), null);
 });
 
-Deno.test("an address is never looked up", () => {
+Deno.test("an IP address is never looked up in DNS", () => {
   const { answers, lookups } = standIns();
   for (const url of ["http://127.0.0.9:1", "http://[::1]:1"]) lookups.suspect(url);
   assertEquals(answers, []);

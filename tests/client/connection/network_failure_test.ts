@@ -11,7 +11,7 @@ async function errorOfFetch(url: string): Promise<unknown> {
   throw new Error("The request succeeded");
 }
 
-Deno.test("a refused connection is certain: nothing was sent", async () => {
+Deno.test("classifyNetworkError classifies a refused connection as refused (not sent)", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   listener.close();
@@ -20,7 +20,7 @@ Deno.test("a refused connection is certain: nothing was sent", async () => {
   assertMatch(failure.message, /^tcp connect error: .+ \(os error \d+\)$/);
 });
 
-Deno.test("a connection that breaks after the request went out leaves it open", async () => {
+Deno.test("classifyNetworkError classifies a connection that breaks after sending as lost (outcome unknown)", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const breaking = (async () => {
     const connection = await listener.accept();
@@ -37,7 +37,7 @@ const fromNode = (cause: Error) => new TypeError("fetch failed", { cause });
 const systemError = (syscall: string, code: string) =>
   Object.assign(new Error(`${syscall} ${code}`), { syscall, code });
 
-Deno.test("Node's errors are told apart by the system call, not by the code", () => {
+Deno.test("classifyNetworkError classifies Node's errors as refused or lost by the system call that failed", () => {
   const cases: readonly [unknown, "refused" | "lost"][] = [
     [fromNode(systemError("connect", "ECONNREFUSED")), "refused"],
     [fromNode(systemError("getaddrinfo", "ENOTFOUND")), "refused"],
@@ -69,7 +69,7 @@ Deno.test("Node's errors are told apart by the system call, not by the code", ()
   for (const [error, kind] of cases) assertEquals(classifyNetworkError(error).kind, kind);
 });
 
-Deno.test("what a browser or a stranger throws may have arrived", () => {
+Deno.test("classifyNetworkError classifies browser and unrecognized errors as lost (possibly delivered)", () => {
   assertEquals(classifyNetworkError(new TypeError("Failed to fetch")), {
     kind: "lost",
     message: "Failed to fetch",
@@ -77,7 +77,7 @@ Deno.test("what a browser or a stranger throws may have arrived", () => {
   assertEquals(classifyNetworkError("odd").kind, "lost");
 });
 
-Deno.test("a refusal of an older Deno, which has no cause, was not sent", () => {
+Deno.test("classifyNetworkError classifies an older Deno's errors without a cause by their message", () => {
   const kindOf = (phase: string) =>
     classifyNetworkError(new TypeError(`error sending request: client error (${phase}): x`)).kind;
   assertEquals([kindOf("Connect"), kindOf("SendRequest")], ["refused", "lost"]);

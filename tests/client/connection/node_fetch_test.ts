@@ -3,7 +3,7 @@ import { http2Fetch, httpsFetch } from "../../../client/runtime/node_fetch.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 for (const open of [httpsFetch, http2Fetch]) {
-  Deno.test(`${open.name} returns a response whose status allows no body`, async () => {
+  Deno.test(`${open.name} returns a null body for status 204, 205 and 304`, async () => {
     await using site = new InProcessCluster();
     const [cert, key] = [site.tls["tls-cert"]!, site.tls["tls-key"]!]
       .map((path) => Deno.readTextFileSync(path));

@@ -85,7 +85,7 @@ for (const [name, transport] of Object.entries(TRANSPORTS)) {
     webSocket: false,
   });
 
-  Deno.test(`${name}: a refusal after a broken connection leaves the outcome unknown`, async () => {
+  Deno.test(`${name}: a write that is rejected after its connection broke has an unknown outcome`, async () => {
     for (const write of ["put", "delete", "atomic write"]) {
       using node = new BreakingNode({ dies: false });
       await using kv = connect(optionsFor(node));
@@ -99,7 +99,7 @@ for (const [name, transport] of Object.entries(TRANSPORTS)) {
     }
   });
 
-  Deno.test(`${name}: a change of members whose node dies is unknown, and is not repeated`, async () => {
+  Deno.test(`${name}: a membership change whose node dies has an unknown outcome and is not retried`, async () => {
     using node = new BreakingNode({ dies: true });
     await using kv = connect(optionsFor(node));
     // Leaves a connection to reuse.
@@ -109,7 +109,7 @@ for (const [name, transport] of Object.entries(TRANSPORTS)) {
   });
 }
 
-Deno.test("a single request to a node is sent once", async () => {
+Deno.test("NodeConnection.send does not resend a request whose connection breaks", async () => {
   using node = new BreakingNode({ dies: false });
   const connection = new NodeConnection(node.url, { timeoutMs: 60_000 });
   await connection.send("health", {}).catch(() => {});
@@ -118,7 +118,7 @@ Deno.test("a single request to a node is sent once", async () => {
   assertEquals(await outcomeOf(connection.send("deleteRole", { name: "a" })), "not_applied");
 });
 
-Deno.test("of the runtimes, only Deno and Node have a way to send once", () => {
+Deno.test("sendingOnce provides a fetch that never resends only in Deno and Node", () => {
   const process = { versions: { node: "22.0.0" } };
   const sendsOnce = (scope: object) => sendingOnce(fetch, scope) !== null;
   const named = (userAgent: string) => sendsOnce({ process, navigator: { userAgent } });
@@ -136,7 +136,7 @@ function withCustomFetch() {
   return { cluster, time, kv: connect({ ...options, fetch: cluster.fetch }) };
 }
 
-Deno.test("a refusal stays certain if every copy of the write gets it", async () => {
+Deno.test("with a fetch that may resend, a rejection is not_applied only if every copy of the write would get it", async () => {
   const outcomes: Partial<Record<FailureCode, string>> = {
     value_too_large: "not_applied",
     precondition_failed: "not_applied",
@@ -151,7 +151,7 @@ Deno.test("a refusal stays certain if every copy of the write gets it", async ()
   }
 });
 
-Deno.test("a write after a long pause does not meet its expired session", async () => {
+Deno.test("a write after a long pause does not fail because of its expired session", async () => {
   const { cluster, time, kv } = withCustomFetch();
   await time.run(kv.put("a", 1));
   await time.run(new Promise<void>((resolve) => time.after(3_600_000, resolve)));
@@ -165,7 +165,7 @@ Deno.test("a write after a long pause does not meet its expired session", async 
   await kv.close();
 });
 
-Deno.test("a change of members gets around a dead node without being sent to it", async () => {
+Deno.test("a membership change skips a dead node and is sent only once", async () => {
   const { cluster, time, kv } = withCustomFetch();
   cluster.fault = ({ node }) => node.id === "n1" ? "refuse" : null;
   const error = await assertRejects(() => time.run(kv.changeMembers({ remove: ["n1"] })), KvError);
@@ -175,7 +175,7 @@ Deno.test("a change of members gets around a dead node without being sent to it"
   await kv.close();
 });
 
-Deno.test("a status that a proxy may send after it has forwarded a write proves nothing", async () => {
+Deno.test("a proxy's 408 or 409 leaves a write's outcome unknown, while 413 means not_applied", async () => {
   for (
     const [status, outcome] of [[408, "unknown"], [409, "unknown"], [413, "not_applied"]] as const
   ) {
@@ -187,7 +187,7 @@ Deno.test("a status that a proxy may send after it has forwarded a write proves 
   }
 });
 
-Deno.test("a change in batches that fails after its first batch is not reported as not applied", async () => {
+Deno.test("deletePrefix and applyRollback report an unknown outcome if they fail after their first batch", async () => {
   const refusal = (code: FailureCode) => new KvError(code, { ...FAILURES[code], code });
   const sending = (...results: object[]) =>
     (() => {

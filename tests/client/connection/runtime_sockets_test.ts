@@ -92,7 +92,8 @@ const RUNTIMES = [
 
 for (const { name, options, command, variable } of RUNTIMES) {
   Deno.test(
-    options.prefix + `in ${name}, one socket with TLS carries all, and lets a script end`,
+    options.prefix +
+      `in ${name}, one TLS WebSocket carries all requests and does not keep the script from exiting`,
     options,
     async () => {
       await using stage = await openSite();
@@ -104,7 +105,8 @@ for (const { name, options, command, variable } of RUNTIMES) {
   );
 
   Deno.test(
-    options.prefix + `in ${name}, a socket refuses a certificate of another CA or name`,
+    options.prefix +
+      `in ${name}, the WebSocket rejects a certificate with the wrong CA or host name`,
     options,
     async () => {
       await using stage = await openSite();
@@ -122,7 +124,7 @@ for (const { name, options, command, variable } of RUNTIMES) {
   );
 
   Deno.test(
-    options.prefix + `in ${name}, a socket shows the client's certificate`,
+    options.prefix + `in ${name}, the WebSocket presents the client certificate`,
     options,
     async () => {
       await using stage = await openSite((site) => site.closed);
@@ -148,20 +150,24 @@ const MOCKS = [
 ];
 
 for (const { name, options, command } of [RUNTIMES[0], RUNTIMES[2]]) {
-  Deno.test(options.prefix + `in ${name}, a mock of WebSocket gets the dial`, options, async () => {
-    await using stage = await openSite();
-    for (const setUp of MOCKS) {
-      assertEquals([await stage.run(command, { setUp, timeoutMs }), stage.direct.connections], [
-        "mocked",
-        0,
-      ]);
-    }
-  });
+  Deno.test(
+    options.prefix + `in ${name}, the client dials through a mocked global WebSocket`,
+    options,
+    async () => {
+      await using stage = await openSite();
+      for (const setUp of MOCKS) {
+        assertEquals([await stage.run(command, { setUp, timeoutMs }), stage.direct.connections], [
+          "mocked",
+          0,
+        ]);
+      }
+    },
+  );
 }
 
 for (const { name, options, command } of RUNTIMES.slice(1)) {
   Deno.test(
-    options.prefix + `in ${name}, an interceptor of undici gets the requests`,
+    options.prefix + `in ${name}, an undici interceptor sees the client's requests`,
     options,
     async () => {
       await using stage = await openSite();
@@ -182,7 +188,7 @@ for (const { name, options, command } of RUNTIMES.slice(1)) {
 }
 
 Deno.test(
-  "in the scope of a page, an idle socket stays open until its own timer ends it",
+  "in a browser-like scope, an idle WebSocket stays open until its keep-alive timer closes it",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -214,21 +220,25 @@ Deno.test(
   },
 );
 
-Deno.test("[system] in Node, a polyfill of WebSocket is no mock", needs("node"), async () => {
-  await using stage = await openSite();
-  const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
-  const polyfill = `class { constructor() { throw "used"; } ping() {} }`;
-  const asInNextJs = `Object.defineProperty(globalThis, "WebSocket", { get: () => ${polyfill} })`;
-  for (const setUp of [asInNextJs, `globalThis.WebSocket = ${polyfill}`]) {
-    assertEquals([await stage.run(["node"], { setUp }, env), stage.direct.connections], [
-      "done",
-      1,
-    ]);
-  }
-});
+Deno.test(
+  "[system] in Node, the client ignores a WebSocket polyfill and uses its own socket",
+  needs("node"),
+  async () => {
+    await using stage = await openSite();
+    const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
+    const polyfill = `class { constructor() { throw "used"; } ping() {} }`;
+    const asInNextJs = `Object.defineProperty(globalThis, "WebSocket", { get: () => ${polyfill} })`;
+    for (const setUp of [asInNextJs, `globalThis.WebSocket = ${polyfill}`]) {
+      assertEquals([await stage.run(["node"], { setUp }, env), stage.direct.connections], [
+        "done",
+        1,
+      ]);
+    }
+  },
+);
 
 Deno.test(
-  "[system] a runtime that calls itself Bun uses its class only without TLS",
+  "[system] in a runtime that identifies as Bun, the client uses the global WebSocket only without TLS",
   needs("node"),
   async () => {
     await using stage = await openSite();
@@ -241,7 +251,7 @@ Deno.test(
   },
 );
 
-Deno.test("[system] in Deno, sockets follow the variables of a proxy", slow, async () => {
+Deno.test("[system] in Deno, WebSockets honour HTTPS_PROXY and NO_PROXY", slow, async () => {
   await using stage = await openSite();
   const { direct, proxy, run, tls } = stage;
   const env = { HTTPS_PROXY: `http://127.0.0.1:${proxy.port}` };
@@ -272,7 +282,7 @@ Deno.test("[system] in Deno, sockets follow the variables of a proxy", slow, asy
 });
 
 Deno.test(
-  "[system] in Node, sockets follow the variables of a proxy",
+  "[system] in Node, WebSockets honour HTTPS_PROXY with NODE_USE_ENV_PROXY",
   needs("node-newest"),
   async () => {
     await using stage = await openSite();
@@ -288,11 +298,15 @@ Deno.test(
   },
 );
 
-Deno.test("in Deno, a request to a host without permission fails at once", heavy, async () => {
-  await using stage = await openSite();
-  const command = deno().with(-1, "--allow-net=127.0.0.9") as unknown as Command;
-  assertMatch(await stage.run(command, { tls: stage.tls }), /^NotCapable/);
-});
+Deno.test(
+  "in Deno, a request to a host without net permission fails with NotCapable",
+  heavy,
+  async () => {
+    await using stage = await openSite();
+    const command = deno().with(-1, "--allow-net=127.0.0.9") as unknown as Command;
+    assertMatch(await stage.run(command, { tls: stage.tls }), /^NotCapable/);
+  },
+);
 
 const SOCKETS = import.meta.resolve("@raftkv/client/runtime/internal");
 
@@ -324,7 +338,7 @@ Deno.test("[system] in Deno, a socket has TCP_NODELAY", needs(LINUX), async () =
 });
 
 Deno.test(
-  "[system] in Deno, the dials of a frozen node with TLS do not pile up",
+  "[system] in Deno, abandoned TLS dials to a frozen node do not leak file descriptors",
   needs(LINUX),
   async () => {
     const printed = await evaluate(`
@@ -343,7 +357,7 @@ Deno.test(
 );
 
 Deno.test(
-  "clients that are used once and never closed keep few sockets, and the others theirs",
+  "idle sockets of unclosed one-off clients are capped, and a long-lived client keeps its newest socket",
   heavy,
   async () => {
     const idle = import.meta.resolve("../../../client/runtime/idle_sockets.ts");

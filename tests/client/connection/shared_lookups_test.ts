@@ -21,7 +21,7 @@ async function afterFirstLookup() {
   return { time, answers, lookups, lookUp };
 }
 
-Deno.test("a slow lookup gives way to the last address, and its answer serves later connections", async () => {
+Deno.test("a slow DNS lookup falls back to the last known address, and its result serves later connections", async () => {
   const { time, answers, lookups, lookUp } = await afterFirstLookup();
   for (let count = 0; count < 3; count++) assertEquals(await time.run(lookUp()), "old");
   assertEquals([time.nowMs(), answers.length], [6_000, 1]);
@@ -30,7 +30,7 @@ Deno.test("a slow lookup gives way to the last address, and its answer serves la
   assertEquals(await time.run(lookUp()), "new");
 });
 
-Deno.test("the last address outlasts a silent name server, but not the end of its name", async () => {
+Deno.test("the last known address is used after EAI_AGAIN, but not after ENOTFOUND", async () => {
   const { answers, lookUp } = await afterFirstLookup();
   for (const code of ["EAI_AGAIN", "ENOTFOUND"]) {
     const error = Object.assign(new Error(code), { code });
@@ -40,7 +40,7 @@ Deno.test("the last address outlasts a silent name server, but not the end of it
   }
 });
 
-Deno.test("a failed first lookup ends every wait for it, and the next connection looks up again", () => {
+Deno.test("a failed first DNS lookup fails all its waiters, and the next connection starts a new lookup", () => {
   const answers: Parameters<LookUp>[2][] = [];
   const lookups = new SharedLookups((_, __, onDone) => answers.push(onDone), new VirtualTime());
   const errors: (Error | null)[] = [];

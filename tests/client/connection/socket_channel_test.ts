@@ -16,7 +16,7 @@ async function behindProxy() {
   return { network, time, cluster, route: routes[0]!, kv, [Symbol.asyncDispose]: dispose };
 }
 
-Deno.test("a waiting write and a watch leave a node that is cut off", async () => {
+Deno.test("behind a load balancer, a pending write and a watch move away from a partitioned node", async () => {
   await using site = await behindProxy();
   const { network, time, route, kv } = site;
   void Array.fromAsync(kv.watch({ revision: 1 }));
@@ -28,7 +28,7 @@ Deno.test("a waiting write and a watch leave a node that is cut off", async () =
   assertEquals([network.watched, route.connections.size], [["n1", "n2"], 0]);
 });
 
-Deno.test("a waiting write and a watch leave a frozen node, although the next dial goes there too", async () => {
+Deno.test("a pending write and a watch move away from a frozen node, even if the next dial also hits a frozen node", async () => {
   await using site = await behindProxy();
   const { network, time, route, kv } = site;
   void Array.fromAsync(kv.watch({ revision: 1 }));
@@ -40,7 +40,7 @@ Deno.test("a waiting write and a watch leave a frozen node, although the next di
   assertEquals(network.watched, ["n1", "n3"]);
 });
 
-Deno.test("the read of a lock's renewal leaves a hung disk in time, although dials go there too", async () => {
+Deno.test("a lock renewal's read fails over from a node with a hung disk in time, even if redials reach that node", async () => {
   const network = Object.assign(new FakeNetwork(), { keepsSockets: true });
   const { time, cluster, routes } = network;
   cluster.leader = "n2";
@@ -54,7 +54,7 @@ Deno.test("the read of a lock's renewal leaves a hung disk in time, although dia
   assertEquals([cluster.arrivals.at(-1)?.node.id, network.sockets], ["n2", 6]);
 });
 
-Deno.test("a watch that waits to open does not keep a read at a hung disk", async () => {
+Deno.test("a watch that is still opening does not stop a read from failing over from a node with a hung disk", async () => {
   await using site = await behindProxy();
   const { network, time, cluster, route, kv } = site;
   route.responseMs = route.watchMs = Infinity;
@@ -66,7 +66,7 @@ Deno.test("a watch that waits to open does not keep a read at a hung disk", asyn
   assertEquals(cluster.arrivals.at(-1)?.node.id, "n2");
 });
 
-Deno.test("a client that only watches leaves a node that is cut off, or frozen", async () => {
+Deno.test("a watch-only client moves away from a partitioned or frozen node", async () => {
   for (const [fault, limitMs] of [["cutOff", 2_000], ["silence", 16_000]] as const) {
     await using site = await behindProxy();
     void Array.fromAsync(site.kv.watch({ revision: 1 }));
@@ -77,7 +77,7 @@ Deno.test("a client that only watches leaves a node that is cut off, or frozen",
   }
 });
 
-Deno.test("a client that only reads stale values leaves a node that is cut off", async () => {
+Deno.test("a client that only does stale reads moves away from a partitioned node", async () => {
   await using site = await behindProxy();
   const { network, time, cluster, route, kv } = site;
   network.cutOff(route);
@@ -88,7 +88,7 @@ Deno.test("a client that only reads stale values leaves a node that is cut off",
   assertEquals(cluster.arrivals.at(-1)?.node.id, "n2");
 });
 
-Deno.test("an administrative request gets its response from the node that the client has left", async () => {
+Deno.test("a pending admin request still gets its response from a node that the client has moved away from", async () => {
   await using site = await behindProxy();
   const { network, time, cluster, route, kv } = site;
   route.responseMs = 8_000;
@@ -101,7 +101,7 @@ Deno.test("an administrative request gets its response from the node that the cl
   assertEquals(route.connections.size, 0);
 });
 
-Deno.test("while no node has a leader, outcomes stay exact, stale reads go on, and dials back off", async () => {
+Deno.test("while there is no leader, writes fail as not_applied, stale reads succeed, and dials back off", async () => {
   await using site = await behindProxy();
   const { network, time, kv } = site;
   for (const route of network.routes) network.cutOff(route);
@@ -117,7 +117,7 @@ Deno.test("while no node has a leader, outcomes stay exact, stale reads go on, a
   await time.run(kv.put("a", 1, { timeoutMs: 100_000 }));
 });
 
-Deno.test("a program's `webSocket` that throws in the search fails no call", async () => {
+Deno.test("a custom webSocket factory that throws during failover does not fail the request", async () => {
   const network = new FakeNetwork();
   const { time, routes } = network;
   let dials = 0;
@@ -132,7 +132,7 @@ Deno.test("a program's `webSocket` that throws in the search fails no call", asy
   assertEquals(dials, 3);
 });
 
-Deno.test("a short election costs no dial", async () => {
+Deno.test("a short election does not make the client open a new socket", async () => {
   await using site = await behindProxy();
   const { network, time, route, kv } = site;
   void Array.fromAsync(kv.watch({ revision: 1 }));
@@ -143,7 +143,7 @@ Deno.test("a short election costs no dial", async () => {
   assertEquals(network.sockets, 1);
 });
 
-Deno.test("the URL of a member is not dialed again for a leader", async () => {
+Deno.test("the client does not redial a member's own URL while that member has no leader", async () => {
   const network = new FakeNetwork(1);
   await using kv = network.connect("WebSocket", { discover: true });
   network.cluster.fault = ({ path }) => path.includes("status") ? null : failure("no_leader");
@@ -156,7 +156,7 @@ Deno.test("the URL of a member is not dialed again for a leader", async () => {
 
 const RENEWAL = { timeoutMs: 20_000, renewsTtlMs: 3_000 };
 
-Deno.test("late renewals at a slow node share one spare socket, for as long as it is slow", async () => {
+Deno.test("slow lease renewals share one spare socket while the node stays slow", async () => {
   await using site = await behindProxy();
   const { network, time, kv } = site;
   network.set({ responseMs: 4_000 });
@@ -167,7 +167,7 @@ Deno.test("late renewals at a slow node share one spare socket, for as long as i
 });
 
 for (const fault of ["cutOff", "forget"] as const) {
-  Deno.test(`a spare socket that cannot serve is replaced (${fault})`, async () => {
+  Deno.test(`a spare socket for lease renewals is replaced if it stops working (${fault})`, async () => {
     await using site = await behindProxy();
     const { network, time, route, kv } = site;
     void Array.fromAsync(kv.watch({ revision: 1 }));
@@ -182,7 +182,7 @@ for (const fault of ["cutOff", "forget"] as const) {
   });
 }
 
-Deno.test("a renewal leaves a frozen node, although the spare socket's dial goes there too", async () => {
+Deno.test("a lease renewal fails over from a frozen node, even if the spare socket first dials the same node", async () => {
   const network = new FakeNetwork();
   const { time, cluster, routes } = network;
   const webSocket = () => network.openSocket(`${cluster.urls[network.sockets < 2 ? 0 : 1]}/`);
@@ -193,7 +193,7 @@ Deno.test("a renewal leaves a frozen node, although the spare socket's dial goes
   assertLess(time.nowMs(), 3_000);
 });
 
-Deno.test("a renewal leaves a node that is cut off, although the spare socket leads there too", async () => {
+Deno.test("a lease renewal fails over from a partitioned node, even if the spare socket's node is partitioned too", async () => {
   await using site = await behindProxy();
   const { network, time, route, kv } = site;
   const stuck = [route, network.routes[1]!];

@@ -59,7 +59,7 @@ function clientOf(onFrame: (socket: FakeSocket, messages: readonly Message[]) =>
 
 const ANSWER = { createRevision: 2, modRevision: 2, version: 1, revision: 2 };
 
-Deno.test("requests of one turn go out in one frame, and answers may come in any order", async () => {
+Deno.test("requests made in the same tick share one frame, and responses may arrive in any order", async () => {
   const { kv, sockets } = clientOf((socket, messages) => {
     for (const { id, op, key } of messages.toReversed()) {
       socket.say({ id, result: op === "get" ? { ...ANSWER, key, value: key } : { session: "1" } });
@@ -73,7 +73,7 @@ Deno.test("requests of one turn go out in one frame, and answers may come in any
   await kv.close();
 });
 
-Deno.test("a write whose connection breaks is sent again under the same name", async () => {
+Deno.test("a write whose connection breaks is resent with the same idempotency key", async () => {
   const names: unknown[] = [];
   const { kv, sockets } = clientOf((socket, messages) => {
     for (const { id, op, key, idempotencyKey } of messages) {
@@ -88,7 +88,7 @@ Deno.test("a write whose connection breaks is sent again under the same name", a
   await kv.close();
 });
 
-Deno.test("a write without an answer in time is unknown", async () => {
+Deno.test("a write that times out without a response has an unknown outcome", async () => {
   const { kv } = clientOf((socket, messages) => {
     for (const { id, op } of messages) {
       if (op === "openSession") socket.say({ id, result: { session: "7", revision: 1 } });
@@ -99,7 +99,7 @@ Deno.test("a write without an answer in time is unknown", async () => {
   await kv.close();
 });
 
-Deno.test("where no socket comes about, HTTP serves", async () => {
+Deno.test("the client falls back to HTTP if no WebSocket can be opened", async () => {
   const cluster = new FakeCluster();
   const kv = connect({
     endpoints: cluster.urls,
@@ -117,7 +117,7 @@ Deno.test("where no socket comes about, HTTP serves", async () => {
 });
 
 Deno.test(
-  "a consumer that is slow misses nothing, and costs no more than a bounded queue",
+  "a slow watch consumer misses no events: the watch is cancelled and reopened to bound its queue",
   heavy,
   async () => {
     const COUNT = 5_000;
@@ -147,7 +147,7 @@ Deno.test(
   },
 );
 
-Deno.test("a watch leaves a node that follows no leader any more", async () => {
+Deno.test("a watch moves to another node when its node loses its leader", async () => {
   const opened: string[] = [];
   const kv = connect({
     endpoints: ["http://n1.test", "http://n2.test"],
@@ -186,7 +186,7 @@ function servingAll(socket: FakeSocket, messages: readonly Message[]): void {
   }
 }
 
-Deno.test("what is too large for a frame goes over HTTP, and breaks no connection", async () => {
+Deno.test("a request too large for a WebSocket frame is sent over HTTP, and the socket stays open", async () => {
   const paths: string[] = [];
   const sockets: FakeSocket[] = [];
   const kv = connect({
@@ -207,7 +207,7 @@ Deno.test("what is too large for a frame goes over HTTP, and breaks no connectio
   await kv.close();
 });
 
-Deno.test("requests of one turn take as many frames as their bytes need", async () => {
+Deno.test("requests made in the same tick are split across frames to stay within the frame size limit", async () => {
   const { kv, sockets } = clientOf(servingAll);
   await kv.put("first", 1);
   await Promise.all([1, 2, 3, 4, 5, 6].map((each) => kv.put(`${each}`, "x".repeat(300_000))));
@@ -220,7 +220,7 @@ Deno.test("requests of one turn take as many frames as their bytes need", async 
 /** A socket without events. */
 const SILENT: SocketLike = { send: () => {}, close: () => {}, addEventListener: () => {} };
 
-Deno.test("a watch does not wait for ever for a socket: HTTP serves, and its signal ends it", async () => {
+Deno.test("a watch falls back to HTTP if its WebSocket never opens, and its signal aborts it", async () => {
   const time = new VirtualTime();
   const asked: string[] = [];
   const giveUp = new AbortController();
@@ -245,7 +245,7 @@ Deno.test("a watch does not wait for ever for a socket: HTTP serves, and its sig
   await time.run(kv.close());
 });
 
-Deno.test("a signal that is aborted already ends a request before a socket is opened", async () => {
+Deno.test("an already aborted signal rejects a request before a socket is opened", async () => {
   const time = new VirtualTime();
   let opened = 0;
   const kv = connect({
@@ -268,7 +268,7 @@ Deno.test("a signal that is aborted already ends a request before a socket is op
   await kv.close();
 });
 
-Deno.test("a client closes although a node never says goodbye", async () => {
+Deno.test("close() resolves even if the WebSocket never emits a close event", async () => {
   const time = new VirtualTime();
   const kv = connect({
     endpoints: ["http://n1.test"],
@@ -287,7 +287,7 @@ function healthy(): Promise<Response> {
   return Promise.resolve(Response.json({ status: "ok" }));
 }
 
-Deno.test("a watch leaves a socket on which nothing arrives", async () => {
+Deno.test("a watch opens a new socket if nothing arrives on its current socket", async () => {
   const time = new VirtualTime();
   const sockets: FakeSocket[] = [];
   const webSocket = () => sockets[sockets.push(new FakeSocket(() => {})) - 1]!;
@@ -302,7 +302,7 @@ Deno.test("a watch leaves a socket on which nothing arrives", async () => {
   assert(sockets.length > 1, `${sockets[0]?.frames}`);
 });
 
-Deno.test("a socket that never opens is closed, although requests keep asking for it", async () => {
+Deno.test("a WebSocket that never opens is closed even while new requests keep arriving", async () => {
   const time = new VirtualTime();
   const cluster = new FakeCluster(1);
   const closings: number[] = [];

@@ -53,7 +53,7 @@ async function dialed() {
   return { socket, request, accepted, written, events, writer, signal: signal! };
 }
 
-Deno.test("messages of every length arrive, however the bytes are divided", async () => {
+Deno.test("TcpWebSocket decodes messages of every length encoding, however the bytes are chunked", async () => {
   const texts = [0, 1, 125, 126, 65_535, 65_536].map((length) => "x".repeat(length));
   for (const [size, sent] of [[1, texts.slice(0, 4)], [997, texts], [Infinity, texts]] as const) {
     const { socket, request, accepted, events, writer } = await dialed();
@@ -67,7 +67,7 @@ Deno.test("messages of every length arrive, however the bytes are divided", asyn
   }
 });
 
-Deno.test("a ping is answered amid the fragments of a message, which may divide a character", async () => {
+Deno.test("TcpWebSocket responds to a ping between message fragments, and joins a character split across them", async () => {
   const { socket, accepted, written, events, writer } = await dialed();
   const euro = encode("€");
   void writer.write(joined([
@@ -83,7 +83,7 @@ Deno.test("a ping is answered amid the fragments of a message, which may divide 
   socket.close();
 });
 
-Deno.test("a part of a message shows that the node is alive", async () => {
+Deno.test("TcpWebSocket emits an empty message event for a partial frame as a sign of life", async () => {
   const { socket, accepted, events, writer } = await dialed();
   void writer.write(joined([encode(accepted), frameOf(0x81, encode("large")).subarray(0, 4)]));
   await until("a sign of life", () => events.length > 1);
@@ -92,13 +92,13 @@ Deno.test("a part of a message shows that the node is alive", async () => {
 });
 
 const REFUSALS: Readonly<Record<string, (accepted: string) => string>> = {
-  "another status": (accepted) => accepted.replace("101", "200"),
-  "a wrong proof": (accepted) => accepted.replace("accept: ", "accept: x"),
-  "a head without an end": () => "x".repeat(20_000),
+  "a status other than 101": (accepted) => accepted.replace("101", "200"),
+  "a wrong Sec-WebSocket-Accept header": (accepted) => accepted.replace("accept: ", "accept: x"),
+  "an overlong response header": () => "x".repeat(20_000),
 };
 
 for (const [name, responseOf] of Object.entries(REFUSALS)) {
-  Deno.test(`${name} ends the handshake and its connection`, async () => {
+  Deno.test(`${name} fails the WebSocket handshake and closes the connection`, async () => {
     const { accepted, written, events, writer, signal } = await dialed();
     void writer.write(encode(responseOf(accepted)));
     await until("the end", () => signal.aborted);
@@ -111,11 +111,11 @@ const ENDINGS: Readonly<Record<string, readonly number[]>> = {
   "a binary frame": [0x82, 0],
   "a compressed frame": [0xc1, 0],
   "a masked frame": [0x81, 0x80, 0, 0, 0, 0],
-  "a continuation of nothing": [0x80, 0],
+  "an unexpected continuation frame": [0x80, 0],
 };
 
 for (const [name, bytes] of Object.entries(ENDINGS)) {
-  Deno.test(`${name} closes the socket, and nothing after it counts`, async () => {
+  Deno.test(`${name} closes the WebSocket, and later frames are ignored`, async () => {
     const { accepted, written, events, writer, signal } = await dialed();
     void writer.write(
       joined([encode(accepted), Uint8Array.from(bytes), frameOf(0x81, encode("x"))]),
@@ -126,7 +126,7 @@ for (const [name, bytes] of Object.entries(ENDINGS)) {
   });
 }
 
-Deno.test("a sent frame has its length in the shortest form that holds it", () => {
+Deno.test("encodeFrame masks the payload and uses the shortest length encoding", () => {
   const heads = [
     [125, [0xfd]],
     [126, [0xfe, 0, 126]],

@@ -60,7 +60,7 @@ const TRANSPORTS: Readonly<Record<string, (ca: string) => Partial<ConnectOptions
 };
 
 for (const [name, transport] of Object.entries(TRANSPORTS)) {
-  Deno.test(`${name} replaces a connection that has become silent`, async () => {
+  Deno.test(`${name} replaces a TLS connection that a firewall has silently dropped`, async () => {
     await using site = new InProcessCluster();
     using firewall = new Firewall(await site.start({ ...site.tls, data: ":memory:" }));
     const kv = site.connect(firewall, { ...transport(site.read("ca.crt")), webSocket: false });
@@ -81,7 +81,7 @@ const TRUSTING_PROGRAM = `
   console.log((await until("a response", () => kv.get("a", { timeoutMs: 1_000 }))).value);`;
 
 Deno.test(
-  "a client with the runtime's CAs replaces a connection that has become silent",
+  "a client using the runtime's CAs replaces a TLS connection that a firewall has silently dropped",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -99,7 +99,7 @@ Deno.test(
   },
 );
 
-Deno.test("watches that nobody reads block no other watch of their client", async () => {
+Deno.test("unread watches over TLS do not block another watch of the same client", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ ...site.tls, data: ":memory:" });
   const kv = site.connect(node, { tls: { ca: site.read("ca.crt") }, webSocket: false });

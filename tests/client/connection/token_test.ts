@@ -31,7 +31,7 @@ async function rotating(site: InProcessCluster) {
 }
 
 for (const [name, transport] of [["HTTP", { webSocket: false }], ["WebSocket", {}]] as const) {
-  Deno.test(`a watch continues with each new token, and misses nothing (${name})`, async () => {
+  Deno.test(`a watch misses no events across token rotations (${name})`, async () => {
     await using site = new InProcessCluster();
     const { root, options, rotate } = await rotating(site);
     await using kv = connect({ ...options, ...transport });
@@ -45,7 +45,7 @@ for (const [name, transport] of [["HTTP", { webSocket: false }], ["WebSocket", {
     await events.return();
   });
 
-  Deno.test(`locks and registrations continue with a new token (${name})`, async () => {
+  Deno.test(`locks and registrations survive token rotations (${name})`, async () => {
     await using site = new InProcessCluster();
     const { root, options, rotate } = await rotating(site);
     await using kv = connect({ ...options, ...transport });
@@ -65,7 +65,7 @@ for (const [name, transport] of [["HTTP", { webSocket: false }], ["WebSocket", {
   });
 }
 
-Deno.test("a write whose response is lost at a change of token is applied once", async () => {
+Deno.test("a write whose response is lost during a token rotation is applied once", async () => {
   for (const isApplied of [false, true]) {
     await using site = new InProcessCluster();
     const { root, options, rotate } = await rotating(site);
@@ -87,7 +87,7 @@ Deno.test("a write whose response is lost at a change of token is applied once",
   }
 });
 
-Deno.test("a Deno KV database and its watch continue with a new token", async () => {
+Deno.test("a Deno KV database and its watch survive a token rotation", async () => {
   await using site = new InProcessCluster();
   const { options, rotate } = await rotating(site);
   await using kv = await openKv(options);
@@ -99,7 +99,7 @@ Deno.test("a Deno KV database and its watch continue with a new token", async ()
   await states.cancel();
 });
 
-Deno.test("an embedded node's client takes a function, and onError", async () => {
+Deno.test("RaftKV.open accepts a token function and an onError callback", async () => {
   const rootToken = "0123456789abcdef0123";
   const tokens = ["outdated", rootToken];
   const { promise: reported, resolve: onError } = Promise.withResolvers<Error>();
@@ -123,7 +123,7 @@ function guarded(options: Options) {
   return { time: timers, cluster, kv: connect({ ...way, ...options }) };
 }
 
-Deno.test("concurrent refusals share one call, and successes make none", async () => {
+Deno.test("concurrent unauthenticated errors share one call of the token function, and successes cause no call", async () => {
   let calls = 0;
   const { time, kv } = guarded({ token: () => ++calls === 1 ? "old" : "good" });
   assertEquals(calls, 0);
@@ -132,7 +132,7 @@ Deno.test("concurrent refusals share one call, and successes make none", async (
   assertEquals(calls, 2);
 });
 
-Deno.test("a refusal is final if the function has no better token", async () => {
+Deno.test("a request fails as unauthenticated if the token function provides no valid token", async () => {
   let calls = 0;
   const sources = [
     [() => "old", 2, ""],
@@ -151,7 +151,7 @@ Deno.test("a refusal is final if the function has no better token", async () => 
   }
 });
 
-Deno.test("a refusal after an attempt in doubt is unknown", async () => {
+Deno.test("a write rejected as unauthenticated after a lost response has an unknown outcome", async () => {
   const { time, cluster, kv } = guarded({ token: () => "good" });
   const faults = ["lose_reply", failure("unauthenticated")] as const;
   let writes = 0;
@@ -160,20 +160,20 @@ Deno.test("a refusal after an attempt in doubt is unknown", async () => {
   assertEquals([code, outcome], ["unauthenticated", "unknown"]);
 });
 
-Deno.test("a lasting refusal calls the function at most four times a second", async () => {
+Deno.test("persistent unauthenticated errors call the token function at most four times a second", async () => {
   let calls = 0;
   const { time, kv } = guarded({ token: () => (calls++, "old") });
   for (let request = 0; request < 20; request++) await time.run(kv.get("a").catch(() => {}));
   assert(calls <= 2 + time.nowMs() / 250, `${calls} calls`);
 });
 
-Deno.test("a function that never returns holds a request only for its time", async () => {
+Deno.test("a request times out as not_applied if the token function never resolves", async () => {
   const { time, kv } = guarded({ token: () => new Promise(() => {}) });
   const error = await assertRejects(() => time.run(kv.put("a", 1)), KvError, "has not returned");
   assertEquals([error.code, error.outcome], ["timeout", "not_applied"]);
 });
 
-Deno.test("one call that never returns does not disable the client", async () => {
+Deno.test("the client calls the token function again if one call never resolves", async () => {
   let calls = 0;
   const { time, kv } = guarded({ token: () => ++calls === 1 ? new Promise(() => {}) : "good" });
   await time.run(kv.put("a", 1, { timeoutMs: Infinity }));

@@ -50,7 +50,7 @@ export const CASES: readonly Case[] = [
   ...EXACT_CASES,
   ...WATCH_CASES,
   {
-    name: "what is put is read until it is deleted",
+    name: "get returns a stored value until the key is deleted",
     async run({ kv, prefix }) {
       const key = `${prefix}key`;
       assertEquals(await kv.get(key), null);
@@ -65,7 +65,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "bytes come back as they went in",
+    name: "binary values round-trip unchanged",
     async run({ kv, prefix }) {
       const bytes = Uint8Array.from({ length: 256 }, (_, at) => at);
       const { version } = await kv.put(`${prefix}bytes`, bytes);
@@ -80,7 +80,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a condition that does not hold changes nothing",
+    name: "a put or delete whose ifRevision does not match fails and changes nothing",
     async run({ kv, prefix }) {
       const key = `${prefix}conditional`;
       const first = await kv.put(key, 1, { ifRevision: null });
@@ -93,7 +93,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a list is one state, in either order, whatever the size of its pages",
+    name: "a paged list reads a single revision, and can run in reverse",
     async run({ kv, prefix }) {
       const keys = ["a", "b", "c", "d", "e"].map((name) => `${prefix}${name}`);
       for (const key of keys) await kv.put(key, key);
@@ -112,7 +112,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a page names the cursor of the next, and the last names none",
+    name: "listPage returns a cursor for the next page, and null on the last",
     async run({ kv, prefix }) {
       for (const name of ["a", "b", "c"]) await kv.put(`${prefix}${name}`, name);
       const { items, cursor } = await kv.listPage({ prefix, pageSize: 2 });
@@ -123,7 +123,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "the past can be read until it is compacted",
+    name: "get reads an old revision, and rejects a future one",
     async run({ kv, prefix }) {
       const key = `${prefix}past`;
       const first = await kv.put(key, "old");
@@ -133,7 +133,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "counters keep 64 bits and their bounds",
+    name: "increment is exact to 64 bits, and rejects an overflow or a result below min",
     async run({ kv, prefix }) {
       const key = `${prefix}counter`;
       assertEquals((await kv.increment(key)).value, 1n);
@@ -145,7 +145,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a transaction takes one branch, and its results are those of the branch",
+    name: "a transaction runs one branch and returns that branch's results",
     async run({ kv, prefix }) {
       const [owner, claims] = [`${prefix}owner`, `${prefix}claims`];
       const claim = (name: string) =>
@@ -172,7 +172,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "an update is not lost to another",
+    name: "concurrent update calls on one key lose no change",
     async run({ kv, prefix }) {
       const key = `${prefix}updated`;
       await Promise.all(Array.from(
@@ -183,7 +183,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a watch tells of every change, in order, with what was before",
+    name: "a watch emits every change in order, with previous values",
     async run({ kv, prefix }) {
       const { revision } = await kv.put(`${prefix}watched`, 1);
       await kv.put(`${prefix}watched`, 2);
@@ -198,7 +198,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a watch with initial begins with the state and goes on without a gap",
+    name: "a watch with initial: true emits the current state, then later changes",
     async run({ kv, prefix }) {
       await kv.put(`${prefix}a`, 1);
       const events = kv.watch({ prefix, initial: true });
@@ -213,7 +213,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a watch ends with its signal, and throws its reason",
+    name: "aborting a watch's signal rejects next() with the abort reason",
     async run({ kv, prefix }) {
       const stop = new AbortController();
       const watch = kv.watch({ prefix, initial: true, signal: stop.signal });
@@ -224,7 +224,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "keys end with their lease",
+    name: "keys are deleted when their lease is revoked or expires",
     async run({ kv, prefix }) {
       const lease = await kv.lease({ ttl: 60 });
       await kv.put(`${prefix}leased`, "here", { lease });
@@ -243,7 +243,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a lease is listed with its keys, and ends when whoever adopted it disposes of it",
+    name: "a lease is listed with its keys, and is revoked when an adopted handle is disposed",
     async run({ kv, root, prefix }) {
       const lease = await kv.lease({ ttl: 60 });
       await kv.put(`${prefix}leased`, 1, { lease });
@@ -259,7 +259,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a lock is a key, which is gone once the lock is disposed of",
+    name: "disposing of a lock deletes its key",
     async run({ kv, root, prefix }) {
       const lock = await kv.lock(`${prefix}lock`, { ttl: 60 });
       assertEquals((await root.get(lock.key))?.createRevision, lock.token);
@@ -268,7 +268,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a lock is held by one at a time, in turn, with growing tokens",
+    name: "a lock has one holder at a time, with increasing fencing tokens",
     async run({ kv, prefix }) {
       const name = `${prefix}lock`;
       let holders = 0;
@@ -291,7 +291,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "who waits for a lock may give up, and leaves no place in the queue",
+    name: "a lock waiter that times out or aborts does not block later callers",
     async run({ kv, prefix }) {
       const name = `${prefix}contended`;
       const first = await kv.lock(name);
@@ -310,7 +310,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "one is elected, and everyone can see who",
+    name: "elected() returns the current election leader, and the next one after a release",
     async run({ kv, prefix }) {
       const name = `${prefix}job`;
       assertEquals(await kv.elected(name), null);
@@ -324,7 +324,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a collection lets nothing pass that its schema does not",
+    name: "a collection validates writes and reads against its schema",
     async run({ kv, prefix }) {
       const people = kv.collection(`${prefix}people/`, person);
       await people.put("ada", { name: "Ada" });
@@ -352,7 +352,7 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "what is wrong with a request is said by its code, and nothing is changed",
+    name: "invalid writes fail with specific error codes and store nothing",
     async run({ kv, prefix }) {
       await fails("invalid_key", () => kv.put("", 1));
       await fails("invalid_key", () => kv.put("x".repeat(2_049), 1));

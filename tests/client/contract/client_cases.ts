@@ -10,7 +10,7 @@ const keysOf = (items: readonly { readonly key: string }[]) => items.map(({ key 
 /** Those for the methods that a namespace has too. */
 export const PROGRAM_CASES: readonly Case<Ground<Namespace>>[] = [
   {
-    name: "a mirror shows whole revisions, and keeps the last when it is closed",
+    name: "a mirror applies a transaction atomically, and keeps its last state after close",
     async run({ kv, prefix }) {
       await kv.put(`${prefix}a`, 1);
       const startMs = performance.now();
@@ -26,7 +26,8 @@ export const PROGRAM_CASES: readonly Case<Ground<Namespace>>[] = [
     },
   },
   {
-    name: "a registered key returns after a deletion, and ends with its registration",
+    name:
+      "a registered key is rewritten after a deletion, and removed when its registration closes",
     async run({ kv, prefix }) {
       const first = await kv.register(`${prefix}a`, "starting", { ttl: 60 });
       const second = await kv.register(`${prefix}b`, "too", { ttl: 60 });
@@ -39,7 +40,7 @@ export const PROGRAM_CASES: readonly Case<Ground<Namespace>>[] = [
     },
   },
   {
-    name: "a lock is held while its work runs, and is free after a failure too",
+    name: "withLock holds the lock during its callback, and releases it even if that throws",
     async run({ kv, prefix }) {
       const name = `${prefix}lock`;
       assertEquals(await kv.withLock(name, () => kv.tryLock(name), { ttl: 60 }), null);
@@ -51,7 +52,7 @@ export const PROGRAM_CASES: readonly Case<Ground<Namespace>>[] = [
     },
   },
   {
-    name: "an observer sees a leader come and go",
+    name: "observe yields an election's leader, then null after it resigns",
     async run({ kv, prefix }) {
       const leaders = kv.observe(`${prefix}job`);
       assertEquals((await leaders.next()).value, null);
@@ -67,7 +68,7 @@ export const PROGRAM_CASES: readonly Case<Ground<Namespace>>[] = [
 export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
   ...PROGRAM_CASES,
   {
-    name: "keys are found by their folder, their size and their value",
+    name: "folder, sizes, search and listKeys report the keys under a prefix",
     async run({ kv, prefix }) {
       const [host, name] = [`${prefix}db/host`, `${prefix}name`];
       await kv.txn().then(put(host, "postgres"), put(name, "shop")).commit();
@@ -81,7 +82,7 @@ export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
     },
   },
   {
-    name: "the history tells what changed, and when",
+    name: "history, changes, diff and revisionAt report a key's past writes",
     async run({ kv, prefix }) {
       const key = `${prefix}key`;
       const { revision: first } = await kv.put(key, "old");
@@ -95,7 +96,7 @@ export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
     },
   },
   {
-    name: "a rollback brings a deleted prefix back",
+    name: "planRollback and applyRollback restore a deleted prefix",
     async run({ kv, prefix }) {
       const { revision } = await kv.txn().then(put(`${prefix}a`, 1), put(`${prefix}b`, 2)).commit();
       assertEquals((await kv.deletePrefix(prefix)).deleted, 2);
@@ -107,7 +108,7 @@ export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
     },
   },
   {
-    name: "a raised revision is the first that can be read",
+    name: "after raiseRevision, reading an earlier revision fails as compacted",
     async run({ kv, prefix }) {
       const { revision } = await kv.put(`${prefix}key`, 1);
       assertEquals((await kv.raiseRevision(revision + 100)).revision, revision + 100);

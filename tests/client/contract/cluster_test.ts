@@ -68,25 +68,25 @@ function runInNode(program: string): Promise<void> {
 }
 
 Deno.test(
-  "[system] the contract holds in Deno, at a cluster whose leader dies",
+  "[system] the client contract suite passes in Deno while the cluster's leader is killed and restarted",
   slow,
   () => withDyingLeader((options, { reportUrl }) => runEverywhere(options, reportUrl)),
 );
 
 Deno.test(
-  "[system] the contract holds in Node 20, at a cluster whose leader dies",
+  "[system] the client contract suite passes in Node 20 while the cluster's leader is killed and restarted",
   needs(NODE_20),
   () => runInNode("node"),
 );
 
 Deno.test(
-  "[system] the contract holds in the newest Node, at a cluster whose leader dies",
+  "[system] the client contract suite passes in the newest Node while the cluster's leader is killed and restarted",
   needs("node-newest"),
   () => runInNode("node-newest"),
 );
 
 Deno.test(
-  "[system] the contract holds in a browser, at a cluster whose leader dies",
+  "[system] the client contract suite passes in a browser while the cluster's leader is killed and restarted",
   needs("chromium"),
   () =>
     withDyingLeader(async ({ client: { tls: _, ...client }, vacantUrl }, results) => {

@@ -57,13 +57,13 @@ function uncalled(
     .filter((name) => !receivers.some((receiver) => source.includes(`${receiver}.${name}(`)));
 }
 
-Deno.test("a call of another object's method with the same name is no case", () => {
+Deno.test("the method coverage check ignores a call to a same-named method of another object", () => {
   const client = { get() {}, exists() {} };
   const run = (kv: typeof client, condition: typeof client) => [kv.get(), condition.exists()];
   assertEquals(uncalled(client, { cases: [{ run }] }), ["exists"]);
 });
 
-Deno.test("each operation has a method of the client", async () => {
+Deno.test("every API operation has a client method, or is listed as an exception", async () => {
   await using kv = unusedClient();
   assertEquals(
     OPERATION_NAMES.filter((name) => !(name in kv || name in kv.auth)).sort(),
@@ -72,7 +72,7 @@ Deno.test("each operation has a method of the client", async () => {
   );
 });
 
-Deno.test("each method of the client is in the view of a namespace, or is left out on purpose", async () => {
+Deno.test("every client method exists on a namespace view, or is listed as an exception", async () => {
   await using kv = unusedClient();
   const view = kv.namespace("shop");
   assertEquals(
@@ -82,7 +82,7 @@ Deno.test("each method of the client is in the view of a namespace, or is left o
   );
 });
 
-Deno.test("each method of the client has a case in the contract", async () => {
+Deno.test("every client method is called by a case of the contract suite", async () => {
   await using kv = unusedClient();
   const cases = [...CASES, ...CLIENT_CASES, ...OPERATOR_CASES];
   assertEquals(
@@ -92,7 +92,7 @@ Deno.test("each method of the client has a case in the contract", async () => {
   );
 });
 
-Deno.test("each method of a view has a case that runs in a namespace", async () => {
+Deno.test("every method of a namespace view is called by a contract case that runs in a namespace", async () => {
   await using kv = unusedClient();
   assertEquals(
     uncalled(kv.namespace("shop"), { cases: [...CASES, ...PROGRAM_CASES] }),

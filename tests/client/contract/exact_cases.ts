@@ -6,7 +6,7 @@ import { type Case, fails } from "./case.ts";
 
 export const EXACT_CASES: readonly Case[] = [
   {
-    name: "of two who saw the same one writes, also if both saw nothing",
+    name: "exactly one of two racing ifUnchanged writes succeeds, even for a missing key",
     async run({ kv, prefix }) {
       const key = `${prefix}contended`;
       const race = async (seen: { readonly modRevision: number } | null) => {
@@ -26,7 +26,7 @@ export const EXACT_CASES: readonly Case[] = [
     },
   },
   {
-    name: "what is read and written again is the same, to the last digit and byte",
+    name: "reading and rewriting a value preserves its exact JSON text or bytes",
     async run({ kv, prefix }) {
       const [key, copy] = [`${prefix}a`, `${prefix}b`];
       const texts = [
@@ -67,7 +67,7 @@ export const EXACT_CASES: readonly Case[] = [
     },
   },
   {
-    name: "a value that is changed in part keeps the numbers that were not",
+    name: "updating one field preserves the exact digits of the other numbers",
     async run({ kv, prefix }) {
       const key = `${prefix}account`;
       await kv.put(key, { id: rawJson("1285704473650888702"), at: rawJson("-0"), visits: 1 });
@@ -86,7 +86,7 @@ export const EXACT_CASES: readonly Case[] = [
     },
   },
   {
-    name: "what is written down is stored and compared as it is written",
+    name: "values from parseRaw are stored and compared without losing precision",
     async run({ kv, prefix }) {
       const line = (key: string, value: string) => `{"key":"${prefix}${key}","value":${value}}`;
       const lines = [line("a", "1234567890123456789"), line("b", '"AAEC","encoding":"base64"')];
@@ -109,7 +109,7 @@ export const EXACT_CASES: readonly Case[] = [
     },
   },
   {
-    name: "keys that no path can name are keys like others",
+    name: 'the keys "." and ".." work like any other key',
     async run({ kv, prefix }) {
       for (const key of [".", ".."]) {
         await kv.put(key, prefix);

@@ -39,7 +39,8 @@ export const OPERATOR_CASES: readonly Case<OperatorGround>[] = [
     },
   },
   {
-    name: "a token may do what its role allows, until either is gone",
+    name:
+      "a token has its role's permissions until the role is deleted, and is unlisted once revoked",
     async run({ kv, connect, prefix }) {
       await kv.auth.putRole("app", { read: [prefix], write: [prefix] });
       assert(namesOf(await kv.auth.roles()).includes("app"));
@@ -59,7 +60,7 @@ export const OPERATOR_CASES: readonly Case<OperatorGround>[] = [
     },
   },
   {
-    name: "the contract holds inside a namespace, with a token for only that namespace",
+    name: "the contract cases pass inside a namespace, with a token for only that namespace",
     async run({ kv: root, connect }) {
       const prefixes = prefixesOfNamespace("team");
       await root.auth.putRole("team", { read: prefixes, write: prefixes });
@@ -78,7 +79,7 @@ export const OPERATOR_CASES: readonly Case<OperatorGround>[] = [
     },
   },
   {
-    name: "a certificate is bound as a token with its common name",
+    name: "bindCertificate creates a token that is listed with the certificate's common name",
     async run({ kv }) {
       await kv.auth.bindCertificate("bound", { roles: ["root"], commonName: "shop.example.com" });
       const bound = (await kv.auth.tokens()).find(({ name }) => name === "bound");
@@ -98,7 +99,7 @@ export const OPERATOR_CASES: readonly Case<OperatorGround>[] = [
     },
   },
   {
-    name: "a backup has what was written",
+    name: "a backup contains a value written before it",
     async run({ kv, prefix }) {
       await kv.put(`${prefix}saved`, "a value for the backup");
       // A stream that meets a node without a leader waits for a share of its time limit.
@@ -107,7 +108,7 @@ export const OPERATOR_CASES: readonly Case<OperatorGround>[] = [
     },
   },
   {
-    name: "a node tells of itself and its clients, and takes a snapshot",
+    name: "health, describeNode, metrics, samples, clients and takeSnapshot work",
     async run({ kv }) {
       assert(kv.endpoints.length > 0 && kv.endpoints.every((url) => url.startsWith("https://")));
       await until("a healthy node", async () => (await kv.health()).status === "ok");
@@ -121,7 +122,7 @@ export const OPERATOR_CASES: readonly Case<OperatorGround>[] = [
     },
   },
   {
-    name: "a learner is a member until it is removed",
+    name: "changeMembers adds and removes a learner",
     async run({ kv, vacantUrl: url }) {
       const { members } = await kv.changeMembers({ add: [{ url, voter: false }] });
       const added = members.find((member) => member.url === url);
@@ -131,7 +132,7 @@ export const OPERATOR_CASES: readonly Case<OperatorGround>[] = [
     },
   },
   {
-    name: "the leadership moves to a follower that the status names",
+    name: "moveLeader transfers the leadership to the given follower",
     async run({ kv }) {
       const follower = await until("a follower of a leader", async () => {
         const { nodes, leaderId } = await kv.status();

@@ -134,13 +134,13 @@ async function leaveFailingNode(front: Front): Promise<void> {
 
 for (const [name, proxy] of Object.entries(PROXIES)) {
   Deno.test(
-    `[system] the contract holds behind ${name}, with a node cut off`,
+    `[system] the client contract suite passes behind ${name} while one node is partitioned from its peers`,
     needs(proxy.program),
     async (t) => {
       await using owned = new AsyncDisposableStack();
       const front = await startFront(owned, { proxy });
       const hasMoved = await t.step(
-        "a client leaves that node with its writes, its watch, its mirror and its registration",
+        "a client's writes, watch, mirror and registration fail over from the partitioned node",
         () => leaveFailingNode(front),
       );
       // Otherwise each case might wait until its time is over.
@@ -152,7 +152,11 @@ for (const [name, proxy] of Object.entries(PROXIES)) {
   );
 }
 
-Deno.test("[system] a client leaves a frozen node behind HAProxy", needs("haproxy"), async () => {
-  await using owned = new AsyncDisposableStack();
-  await leaveFailingNode(await startFront(owned, { proxy: PROXIES.HAProxy!, freezes: true }));
-});
+Deno.test(
+  "[system] a client behind HAProxy fails over from a frozen node",
+  needs("haproxy"),
+  async () => {
+    await using owned = new AsyncDisposableStack();
+    await leaveFailingNode(await startFront(owned, { proxy: PROXIES.HAProxy!, freezes: true }));
+  },
+);

@@ -12,7 +12,7 @@ class Handle {
   }
 }
 
-Deno.test("a member counts as unused until the program itself calls or reads it", async () => {
+Deno.test("the Usage tracker reports a method or property as unused until the caller itself calls or reads it", async () => {
   const usage = new Usage();
   const given = { open: () => Promise.resolve(new Handle()), auth: { status() {} }, added() {} };
   const client = usage.track(given, "client");

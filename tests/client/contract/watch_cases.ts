@@ -10,7 +10,7 @@ const keyOf = (event: WatchEvent | undefined) =>
 
 export const WATCH_CASES: readonly Case[] = [
   {
-    name: "a watch tells of what is written once it was asked for, whenever it is listened to",
+    name: "a watch emits writes made after watch() was called, even before the first next()",
     async run({ kv, prefix }) {
       for (let round = 0; round < 5; round++) {
         const key = `${prefix}${round}`;
@@ -24,7 +24,7 @@ export const WATCH_CASES: readonly Case[] = [
     },
   },
   {
-    name: "a watch goes on right behind an event, also between two of one revision",
+    name: "a watch resumes right after a given event, even within one revision",
     async run({ kv, prefix }) {
       const keys = ["a", "b", "c"].map((name) => `${prefix}${name}`);
       const { revision } = await kv.put(`${prefix}start`, 0);
@@ -46,7 +46,7 @@ export const WATCH_CASES: readonly Case[] = [
     },
   },
   {
-    name: "no bookmark leads back to what was handled",
+    name: "resuming a watch from a bookmark repeats no event",
     async run({ kv, prefix }) {
       const keys = ["a", "b", "c"].map((name) => `${prefix}${name}`);
       const { revision } = await kv.put(`${prefix}start`, 0);
@@ -65,7 +65,7 @@ export const WATCH_CASES: readonly Case[] = [
     },
   },
   {
-    name: "a watch whose next revision is no longer kept begins anew",
+    name: "a watch from a compacted revision emits reset with the current state",
     async run({ kv, root, prefix }) {
       const { revision } = await kv.put(`${prefix}a`, 1);
       const last = await kv.put(`${prefix}a`, 2);

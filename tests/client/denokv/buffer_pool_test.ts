@@ -15,7 +15,7 @@ function stored<Value>(value: Value): Value {
   return decodeValue(data, encoding) as Value;
 }
 
-Deno.test("no kind of view brings its pool along, wherever it is in a value", () => {
+Deno.test("encodeValue stores only a typed array's own bytes, not the rest of its buffer, at any nesting", () => {
   const types = [
     ...[Int8Array, Uint8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array],
     ...[Float16Array, Float32Array, Float64Array, BigInt64Array, BigUint64Array],
@@ -42,7 +42,7 @@ Deno.test("no kind of view brings its pool along, wherever it is in a value", ()
   );
 });
 
-Deno.test("a value keeps its circles, and the buffers that it holds as a whole", () => {
+Deno.test("encodeValue preserves cycles, shared references and buffers that the value contains in full", () => {
   const own = new Uint8Array(4);
   const value = { first: VIEW, second: VIEW, own, part: own.subarray(1), self: {} };
   const read = stored(Object.assign(value, { self: value }));
@@ -52,7 +52,7 @@ Deno.test("a value keeps its circles, and the buffers that it holds as a whole",
   assertStrictEquals(read.part.buffer, read.own.buffer);
 });
 
-Deno.test("the client of the store writes only the bytes of a view", async () => {
+Deno.test("put stores only a Buffer's own bytes, not the rest of its pooled ArrayBuffer", async () => {
   await using site = new InProcessCluster();
   const kv = site.connect(await site.start({ data: ":memory:" }));
   await kv.put("bytes", Buffer.from(POOL, 8, 8));

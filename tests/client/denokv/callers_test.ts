@@ -5,7 +5,7 @@ import { heavy } from "../../support/heavy.ts";
 import { FakeLink } from "./fake_link.ts";
 
 Deno.test(
-  "a caller's burst succeeds while its first calls wait behind other callers",
+  "a burst of reads succeeds although it queues behind other callers for longer than its timeout",
   heavy,
   async () => {
     await using link = new FakeLink();
@@ -20,7 +20,7 @@ Deno.test(
   },
 );
 
-Deno.test("in an outage, a caller's burst fails within one timeout", async () => {
+Deno.test("in an outage, all reads of a burst fail within a single timeout period", async () => {
   await using link = new FakeLink();
   const { time } = link.network;
   link.delayMs = 60_000;

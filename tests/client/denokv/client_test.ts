@@ -24,7 +24,7 @@ function onBothTransports(name: string, body: TransportTest, options = quick): v
 }
 
 onBothTransports(
-  "random operations get the answers and cursors of the local database",
+  "random operations return the same results and cursors as Deno's built-in KV",
   async (transport) => {
     for (const seed of [1, 2]) {
       using reference = await Deno.openKv(":memory:");
@@ -36,7 +36,7 @@ onBothTransports(
   heavy,
 );
 
-Deno.test("a key is decoded as it was encoded, and a damaged one is refused", () => {
+Deno.test("keys round-trip through encodeKey and decodeKey, and decodeKey rejects malformed bytes", () => {
   fc.assert(fc.property(fc.array(KEY_PART), (key) => assertEquals(decodeKey(encodeKey(key)), key)));
   for (const bytes of ["\x02a", "\x21\0", "\x1d", "\x7f"]) {
     assertThrows(() => decodeKey(bytes), TypeError);
@@ -78,7 +78,7 @@ const MISTAKES: readonly ((kv: Deno.Kv) => unknown)[] = [
 ];
 
 onBothTransports(
-  "a mistake throws or rejects as in the local database, with its class and text",
+  "invalid calls throw or reject with the same error class and message as Deno's built-in KV",
   async (transport) => {
     using reference = await Deno.openKv(":memory:");
     await using subject = await transport.openStore(PATIENT);
@@ -97,7 +97,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "each client reads the keys and values that the other has written",
+  "this client and Deno's built-in KV client read each other's keys and values",
   async (transport) => {
     using local = await Deno.openKv(":memory:");
     await fillWithSamples(local);
@@ -115,14 +115,17 @@ onBothTransports(
   },
 );
 
-onBothTransports("a key ends with the versionstamp of its write", async (transport) => {
-  await using kv = await transport.openStore(PATIENT);
-  const { versionstamp } = await kv.set(["log", kv.commitVersionstamp()], 1);
-  const keys = await Array.fromAsync(kv.keys({ prefix: [] }));
-  assertEquals(keys, [{ key: ["log", versionstamp], versionstamp }]);
-});
+onBothTransports(
+  "commitVersionstamp() in a key is replaced by the versionstamp of the write",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const { versionstamp } = await kv.set(["log", kv.commitVersionstamp()], 1);
+    const keys = await Array.fromAsync(kv.keys({ prefix: [] }));
+    assertEquals(keys, [{ key: ["log", versionstamp], versionstamp }]);
+  },
+);
 
-onBothTransports("values have up to 1 MiB", async (transport) => {
+onBothTransports("set accepts a value of 1 MiB and rejects a larger one", async (transport) => {
   await using kv = await transport.openStore(PATIENT);
   await kv.set(["large"], new Uint8Array(2 ** 20));
   await assertRejects(() => kv.set(["large"], new Uint8Array(2 ** 20 + 1)), TypeError, "too large");
@@ -130,7 +133,7 @@ onBothTransports("values have up to 1 MiB", async (transport) => {
 });
 
 onBothTransports(
-  "deletePrefix deletes any number of keys, but one write at most 4,096",
+  "deletePrefix deletes over 4,096 keys, but is rejected for that many in an atomic operation",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     for (let batch = 0; batch < 5; batch++) {
@@ -150,35 +153,41 @@ onBothTransports(
   heavy,
 );
 
-onBothTransports("a check compares versionstamps by its relation", async (transport) => {
-  await using kv = await transport.openStore(PATIENT);
-  const [same, later] = [await kv.set(["a"], 1), await kv.set(["b"], 1)];
-  const holding = async (versionstamp: string | null) => {
-    const relations = [];
-    for (const relation of ["=", "!=", "<", ">"] as const) {
-      const { ok } = await kv.atomic().check({ key: ["a"], relation, versionstamp }).commit();
-      if (ok) relations.push(relation);
-    }
-    return relations;
-  };
-  assertEquals(await holding(null), ["!=", ">"]);
-  assertEquals(await holding(same.versionstamp), ["="]);
-  assertEquals(await holding(later.versionstamp), ["!=", "<"]);
-});
-
-onBothTransports("a key tells when it expires, and then does", async (transport) => {
-  await using kv = await transport.openStore(PATIENT);
-  const startMs = Date.now();
-  await kv.atomic().set([1], 0, { expireIn: 3.6e6 }).set([2], 0).set([3], 0, { expireIn: 0 })
-    .commit();
-  const setMs = Number(await kv.expiresAt([1])) - 3.6e6;
-  assert(setMs >= startMs && setMs <= Date.now() + 1_000, `${setMs - startMs}`);
-  assertEquals([await kv.expiresAt([2]), await kv.expiresAt([4])], [null, null]);
-  await until("the key to expire", async () => await kv.count({ prefix: [] }) === 2);
-});
+onBothTransports(
+  "an atomic check compares versionstamps with =, !=, < and >",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const [same, later] = [await kv.set(["a"], 1), await kv.set(["b"], 1)];
+    const holding = async (versionstamp: string | null) => {
+      const relations = [];
+      for (const relation of ["=", "!=", "<", ">"] as const) {
+        const { ok } = await kv.atomic().check({ key: ["a"], relation, versionstamp }).commit();
+        if (ok) relations.push(relation);
+      }
+      return relations;
+    };
+    assertEquals(await holding(null), ["!=", ">"]);
+    assertEquals(await holding(same.versionstamp), ["="]);
+    assertEquals(await holding(later.versionstamp), ["!=", "<"]);
+  },
+);
 
 onBothTransports(
-  "a watch yields the state and its changes, and ends with a cancel or the database",
+  "expiresAt returns a key's expiry time, and an expired key is deleted",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const startMs = Date.now();
+    await kv.atomic().set([1], 0, { expireIn: 3.6e6 }).set([2], 0).set([3], 0, { expireIn: 0 })
+      .commit();
+    const setMs = Number(await kv.expiresAt([1])) - 3.6e6;
+    assert(setMs >= startMs && setMs <= Date.now() + 1_000, `${setMs - startMs}`);
+    assertEquals([await kv.expiresAt([2]), await kv.expiresAt([4])], [null, null]);
+    await until("the key to expire", async () => await kv.count({ prefix: [] }) === 2);
+  },
+);
+
+onBothTransports(
+  "a watch yields current values and changes, and ends on cancel or when the database closes",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     const [reader, other] = [kv.watch([["a"], ["b"]]).getReader(), kv.watch([["c"]]).getReader()];
@@ -210,24 +219,27 @@ onBothTransports(
   },
 );
 
-onBothTransports("a write whose response is lost counts once", async (transport) => {
-  await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
-  let writes = 0;
-  await using kv = await transport.openClient(store, {
-    discover: true,
-    intercept: async (url, send) => {
-      const response = await send();
-      if (url.includes("atomic_write") && ++writes < 3) throw new TypeError("Connection reset");
-      return response;
-    },
-  });
-  assert((await kv.atomic().check({ key: [1], versionstamp: null }).sum([1], 1n).commit()).ok);
-  assert(writes >= 3);
-  assertEquals((await kv.get([1])).value, new KvU64(1n));
-});
+onBothTransports(
+  "an atomic write that is retried after a lost response is applied once",
+  async (transport) => {
+    await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
+    let writes = 0;
+    await using kv = await transport.openClient(store, {
+      discover: true,
+      intercept: async (url, send) => {
+        const response = await send();
+        if (url.includes("atomic_write") && ++writes < 3) throw new TypeError("Connection reset");
+        return response;
+      },
+    });
+    assert((await kv.atomic().check({ key: [1], versionstamp: null }).sum([1], 1n).commit()).ok);
+    assert(writes >= 3);
+    assertEquals((await kv.get([1])).value, new KvU64(1n));
+  },
+);
 
 onBothTransports(
-  "token and certificates work, and wrong options are refused",
+  "openKv authenticates with a token and TLS certificates, and rejects invalid options",
   async (transport) => {
     await using site = new InProcessCluster();
     const { url } = await site.start({ ...site.closed, ...site.tls });

@@ -31,7 +31,7 @@ Deno.test("the objects are instances of Deno's classes, and an operation prints 
   await assertRejects(() => kv.get([1]), Deno.errors.BadResource);
 });
 
-Deno.test("objects of the Web API are stored with their content", async () => {
+Deno.test("CryptoKey, File, Blob and DOMException values round-trip with their content", async () => {
   await using kv = await RaftKV.openKv(PATIENT);
   const key = await crypto.subtle.generateKey({ name: "AES-GCM", length: 128 }, true, ["encrypt"]);
   const file = new File(["content"], "a.txt", { type: "text/plain", lastModified: 5 });
@@ -54,7 +54,7 @@ Deno.test("objects of the Web API are stored with their content", async () => {
   );
 });
 
-Deno.test("values that Node 20 has serialized are read", () => {
+Deno.test("decodeValue reads values serialized by Node 20", () => {
   const read = (hex: string) => decodeValue(Uint8Array.fromHex(hex), ENCODING.v8) as unknown[];
   assertEquals(read("ff0f41025c0a01015c0302feff240002"), [Buffer.of(1), Int16Array.of(-2)]);
   const [bytes, error] = read("ff0f41025c0a0101726d22024e6f634906732201732e240002");
@@ -123,7 +123,7 @@ const ROTATING_APP = `
   kv.close();`;
 
 Deno.test(
-  "[system] the preload follows a token file, unless it has a token or may not look for the file",
+  "[system] the preload rereads a changed token file, unless a token is set or the file's variable is denied",
   slow,
   async () => {
     await using site = new InProcessCluster();

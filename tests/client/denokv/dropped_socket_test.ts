@@ -12,7 +12,7 @@ async function openLink(endpoints?: number): Promise<FakeLink> {
 }
 
 for (const endpoints of [1, 3]) {
-  Deno.test(`calls leave a dropped socket at their first hedge (${endpoints} endpoints)`, async () => {
+  Deno.test(`calls on a silently dropped WebSocket succeed with their first hedged retry (${endpoints} endpoints)`, async () => {
     // The client reviews a busy socket twice a second, and the drop may come at any point in between.
     for (const busyMs of [10, 250, 490, 510]) {
       await using link = await openLink(endpoints);
@@ -45,14 +45,14 @@ Deno.test("a socket is replaced each time that it is dropped", async () => {
   }
 });
 
-Deno.test("a slow node that answers pings gets no second socket and no repeat", async () => {
+Deno.test("a slow node that still answers pings causes no second WebSocket and no retry", async () => {
   await using link = await openLink();
   link.network.set({ responseMs: 8_000 });
   await link.network.time.run(link.read());
   assertEquals([link.network.sockets, link.sent], [1, { socket: 2, http: 0 }]);
 });
 
-Deno.test("large frames on a slow link cause no second socket and no repeat", async () => {
+Deno.test("large frames on a slow link cause no second WebSocket and no retry", async () => {
   await using link = await openLink();
   const { network } = link;
   link.kbitPerSecond = 280;
@@ -64,7 +64,7 @@ Deno.test("large frames on a slow link cause no second socket and no repeat", as
   assertEquals([network.sockets, link.sent], [1, { socket: 62, http: 0 }]);
 });
 
-Deno.test("a socket whose late ping beats the new dial keeps its calls", async () => {
+Deno.test("calls stay on their WebSocket if its late ping response arrives before a new connection opens", async () => {
   await using link = await openLink();
   const { network } = link;
   const quick = link.read();

@@ -41,7 +41,7 @@ function failure(code: FailureCode): Response {
 }
 
 for (const [suffix, transport] of VARIANTS) {
-  Deno.test(`a request leaves a node that hangs after 1.5 seconds${suffix}`, async () => {
+  Deno.test(`a request fails over from a hanging node after 1.5 seconds${suffix}`, async () => {
     const time = new VirtualTime();
     await using kv = await openScripted(
       time,
@@ -55,7 +55,7 @@ for (const [suffix, transport] of VARIANTS) {
   });
 }
 
-Deno.test("a silent watch is opened again, and only a raw one repeats the state", async () => {
+Deno.test("a watch reconnects when its stream goes silent, and re-emits unchanged values only with raw: true", async () => {
   for (const [raw, expected] of [[false, ["01", "02"]], [true, ["01", "01"]]] as const) {
     const time = new VirtualTime();
     const versions = ["\x01", "\x01"];
@@ -97,7 +97,7 @@ for (const [suffix, transport] of VARIANTS) {
   });
 }
 
-Deno.test("a page of another server is not taken for a missing key", async () => {
+Deno.test("a 200 response that is not Deno KV's protocol fails as unrecognized, not as a missing key", async () => {
   await using kv = await openScripted(new VirtualTime(), () => new Response(""));
   assertEquals((await assertRejects(() => kv.get([1]), KvError)).code, "unrecognized");
 });

@@ -15,7 +15,7 @@ const PROXY = { HTTPS_PROXY: "http://proxy.invalid" };
 const DENO = [Deno.execPath(), "run", "--quiet", "--no-config", "--no-prompt"];
 
 Deno.test(
-  "[system] each runtime tells where Deno KV must keep HTTP",
+  "[system] Deno and Node detect a proxy, mocked fetch or tracer that requires HTTP instead of a WebSocket",
   needs("node", "node-newest"),
   async () => {
     using directory = new TemporaryDirectory();

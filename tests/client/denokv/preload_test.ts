@@ -44,7 +44,7 @@ async function run(
 }
 
 Deno.test(
-  "handles share one socket whether or not they are closed, and the script exits",
+  "Deno.openKv() handles share one WebSocket, closed or not, and unclosed ones do not block exit",
   heavy,
   async () => {
     await using store = await RaftKV.open(NODE);
@@ -61,7 +61,7 @@ Deno.test(
 );
 
 Deno.test(
-  "close() finishes its handle's calls, and ends only its watches and listeners",
+  "close() finishes a handle's pending calls, and ends only that handle's watches and queue listeners",
   heavy,
   async () => {
     await using store = await RaftKV.open(NODE);
@@ -86,7 +86,7 @@ Deno.test(
 );
 
 Deno.test(
-  "the client closes only after its last handle, and the next handle gets a new one",
+  "the shared connection closes only after the last handle, and the next handle opens a new one",
   heavy,
   async () => {
     await using store = await RaftKV.open(NODE);
@@ -109,7 +109,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a handle that is opened under fake timers outlives the timer of the one before it",
+  "a handle opened under fake timers still works after the previous handle's close timer fires",
   heavy,
   async () => {
     await using store = await RaftKV.open(NODE);
@@ -185,7 +185,7 @@ Deno.test("a new handle uses a certificate that was replaced in its file", heavy
 });
 
 Deno.test(
-  "a new handle follows a proxy to another cluster, which earlier handles refuse",
+  "after a proxy switches clusters, a new handle uses the new cluster and older handles fail",
   heavy,
   async () => {
     await using former = await RaftKV.open(NODE);
@@ -212,7 +212,7 @@ Deno.test(
   },
 );
 
-Deno.test("under deno test, close() leaves nothing for the sanitizers", heavy, async () => {
+Deno.test("under deno test, close() leaks no ops or resources", heavy, async () => {
   await using site = new InProcessCluster({ security: "tls" });
   await site.startAt("n1");
   const script = `

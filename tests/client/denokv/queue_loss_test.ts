@@ -83,7 +83,7 @@ function onBothTransports(name: string, body: TransportTest): void {
 }
 
 onBothTransports(
-  "a handler that was written for Deno KV gets no second argument",
+  "listenQueue passes no second argument to a handler that declares only one",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
     await store.enqueue("job");
@@ -98,7 +98,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "each death of a listener uses an attempt, and the last gives the message up",
+  "each listener crash uses up a delivery attempt, and the last marks the message as failed",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
     await store.enqueue("poison", { backoffSchedule: [1_000], keysIfUndelivered: [["dead"]] });
@@ -120,7 +120,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "messages that die together get a claim each for their last attempt",
+  "messages whose listener crashed are redelivered under separate leases for their last attempt",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
     await store.atomic().enqueue("poison", LAST_ATTEMPT).enqueue("good", LAST_ATTEMPT).commit();
@@ -134,7 +134,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a close aborts the signal, and uses no attempt whether the handler ends or not",
+  "close aborts the handler's signal and uses up no attempt, whether or not the handler returns",
   async (transport) => {
     for (const handler of [NEVER, UNTIL_LOST]) {
       await using store = await transport.openStore(PATIENT);
@@ -151,7 +151,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a claim of an earlier release returns its message without using an attempt",
+  "a message claimed by an earlier release's listener is redelivered without using up an attempt",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
     await store.atomic()
@@ -166,7 +166,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a handler learns that its message was deleted or overwritten, and so does onError",
+  "deleting or overwriting a running message aborts the handler's signal and calls onError",
   async (transport) => {
     for (const kind of ["deleted", "overwritten"]) {
       await using store = await transport.openStore(PATIENT);
@@ -186,7 +186,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "the late result of a listener does not touch the message that another has taken",
+  "a handler that finishes late does not remove a message that another listener has taken over",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
     await store.enqueue("a");
@@ -202,7 +202,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "an outage aborts the signal within the lease, and uses no attempt",
+  "an outage aborts the handler's signal when its lease ends, and uses up no attempt",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
     await store.enqueue("a", LAST_ATTEMPT);
@@ -238,7 +238,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a handler that blocks its process past the lease and then stops has failed",
+  "a message fails if its handler blocks the process past the lease and then stops on its signal",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
     await store.enqueue("a", LAST_ATTEMPT);
@@ -259,7 +259,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a listener that may not write a message's keys gives it up without them",
+  "a listener that may not write keysIfUndelivered marks the message as failed without them",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
     await store.enqueue("a", LAST_ATTEMPT);

@@ -63,7 +63,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "three consumers get each message once, and each runs its number at most",
+  "three consumers get each message once in total, and none exceeds its concurrency",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     const seen: number[] = [];
@@ -87,7 +87,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a message waits for its delay, and one without any ignores the clocks",
+  "a delayed message waits for its delay, and an undelayed one arrives despite clock skew",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     const timers = Object.assign(new VirtualTime(), { dateMs: () => Date.now() + 3.6e6 });
@@ -105,7 +105,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a message that keeps failing ends at its keys and among the failed ones",
+  "a message that keeps failing is written to keysIfUndelivered and listed by failedMessages",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     const errors: unknown[] = [];
@@ -127,7 +127,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "the messages of a closed consumer return, also after a restart, without using an attempt",
+  "a closed consumer's message is redelivered after a restart without using up an attempt",
   async (transport) => {
     using directory = new TemporaryDirectory();
     const options = { ...PATIENT, directory: directory.path };
@@ -165,7 +165,7 @@ function observed() {
 }
 
 onBothTransports(
-  "a slow handler keeps its message, and an idle consumer sends nothing",
+  "a slow handler's message is not redelivered, and an idle consumer does not poll",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     const { options, requests, pass } = observed();
@@ -191,7 +191,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a claim whose outcome is unknown returns its messages, without using an attempt",
+  "a message is still delivered after an attempt to claim it ends with an unknown outcome",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     await kv.enqueue("a", { backoffSchedule: [] });
@@ -219,7 +219,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a consumer drops a claim that has ended before its response arrived",
+  "a consumer skips a message whose claim expired before the claim's response arrived",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     await kv.enqueue("a");
@@ -241,7 +241,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a signal ends a listener after its handlers, and a close puts back what it has just claimed",
+  "aborting a listener waits for its handlers, and close requeues messages it has just claimed",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     await fill(kv, numbers(3));
@@ -264,7 +264,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "lists, counts and cursors skip the queue, and deleting everything empties it",
+  "list, count and cursors skip the queue's internal keys, and deletePrefix([]) empties the queue",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     await kv.atomic().set(["a"], 1).set(["raftkv:queue"], 1).set(["z"], 1).commit();
@@ -289,7 +289,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "messages of the greatest size pass with all their copies, and wrong ones are refused",
+  "near-maximum messages reach all keysIfUndelivered, and invalid queue arguments are rejected",
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     const keysIfUndelivered = numbers(10).map((at) => ["dead", at]);
@@ -356,21 +356,24 @@ onBothTransports(
   heavy,
 );
 
-onBothTransports("a listener without the permission rejects", async (transport) => {
-  await using kv = await transport.openStore(PATIENT);
-  const error = {
-    code: "permission_denied",
-    message: "",
-    retryable: false,
-    outcome: "not_applied",
-  };
-  await using consumer = await transport.openClient(kv, {
-    intercept: (url, send) =>
-      url.includes("atomic_write")
-        ? Promise.resolve(Response.json({ error }, { status: 403 }))
-        : send(),
-  });
-  await kv.enqueue(1);
-  const failure = await assertRejects(() => consumer.listenQueue(() => {}), KvError);
-  assertEquals(failure.code, "permission_denied");
-});
+onBothTransports(
+  "listenQueue rejects with permission_denied if it may not write",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const error = {
+      code: "permission_denied",
+      message: "",
+      retryable: false,
+      outcome: "not_applied",
+    };
+    await using consumer = await transport.openClient(kv, {
+      intercept: (url, send) =>
+        url.includes("atomic_write")
+          ? Promise.resolve(Response.json({ error }, { status: 403 }))
+          : send(),
+    });
+    await kv.enqueue(1);
+    const failure = await assertRejects(() => consumer.listenQueue(() => {}), KvError);
+    assertEquals(failure.code, "permission_denied");
+  },
+);

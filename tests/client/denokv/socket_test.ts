@@ -56,7 +56,7 @@ async function clientOf(url: string, edit = (frame: string): string | null => fr
 const asOlderNode = (frame: string) => frame.replace('"denoKv":true,', "");
 
 Deno.test(
-  "random operations on a socket get the answers of the local database",
+  "random operations over a WebSocket return the same results as Deno's built-in KV",
   heavy,
   async () => {
     await using store = await RaftKV.open(NODE);
@@ -66,7 +66,7 @@ Deno.test(
   },
 );
 
-Deno.test("a queue uses the socket, and only large messages use HTTP", async () => {
+Deno.test("queue calls and small values use the WebSocket, and large values fall back to HTTP", async () => {
   await using store = await RaftKV.open(NODE);
   await using kv = await clientOf(store.node.url);
   await using consumer = await clientOf(store.node.url);
@@ -81,7 +81,7 @@ Deno.test("a queue uses the socket, and only large messages use HTTP", async () 
   assertEquals(kv.overHttp, ["atomic_write", "snapshot_read", "snapshot_read"]);
 });
 
-Deno.test("a write whose response is lost in a downgrade takes effect once", async () => {
+Deno.test("a write whose response is lost in a node downgrade is retried over HTTP and applied once", async () => {
   await using store = await RaftKV.open(NODE);
   let isDowngraded = false;
   await using kv = await clientOf(store.node.url, (frame) => {
@@ -94,7 +94,7 @@ Deno.test("a write whose response is lost in a downgrade takes effect once", asy
   assertEquals([isDowngraded, kv.overHttp], [true, ["atomic_write", "snapshot_read"]]);
 });
 
-Deno.test("a socket's reads and writes need the permissions of HTTP", async () => {
+Deno.test("reads and writes over a WebSocket are subject to the token's permissions", async () => {
   await using store = await RaftKV.open({ ...NODE, rootToken: "r".repeat(40) });
   await store.auth.putRole("reader", { read: ["deno/a/"] });
   const { token } = await store.auth.createToken("reader", { roles: ["reader"] });
@@ -108,16 +108,20 @@ Deno.test("a socket's reads and writes need the permissions of HTTP", async () =
   }
 });
 
-Deno.test("a program takes the socket by itself, until a mock replaces fetch", heavy, async () => {
-  await using store = await RaftKV.open(NODE);
-  const script = `import { openKv } from "@raftkv/denokv";
+Deno.test(
+  "openKv uses a WebSocket by default, and switches to HTTP once fetch is mocked",
+  heavy,
+  async () => {
+    await using store = await RaftKV.open(NODE);
+    const script = `import { openKv } from "@raftkv/denokv";
     const kv = await openKv({ endpoints: ["${store.node.url}"], timeoutMs: 60_000 });
     const metrics = async () => await (await fetch("${store.node.url}/metrics")).text();
     const endMs = Date.now() + 60_000;
     do await kv.set(["a"], 1); while (!(await metrics()).includes("atomicWrite") && Date.now() < endMs);
     globalThis.fetch = async () => new Response("", { status: 400 });
     console.log(Date.now() < endMs, await kv.set(["a"], 2).catch(() => "mocked"));`;
-  const args = ["eval", "--quiet", "--config", `${CHECKOUT}deno.json`, script];
-  const printed = await runOrThrow(Deno.execPath(), args);
-  assertEquals(printed.match(/true|mocked/g), ["true", "mocked"]);
-});
+    const args = ["eval", "--quiet", "--config", `${CHECKOUT}deno.json`, script];
+    const printed = await runOrThrow(Deno.execPath(), args);
+    assertEquals(printed.match(/true|mocked/g), ["true", "mocked"]);
+  },
+);

@@ -48,7 +48,7 @@ const noWatches: Intercept = (url, send) =>
   url.includes("/watch") ? refusal("permission_denied") : send();
 
 Deno.test(
-  "a holder learns how it has lost, embedded, over HTTP and over a WebSocket",
+  "a lost lock or leadership aborts its signal with the cause: embedded, over HTTP and over a WebSocket",
   heavy,
   async () => {
     await using store = await RaftKV.open({ ...PATIENT, listen: "127.0.0.1:0" });
@@ -71,7 +71,7 @@ Deno.test(
   },
 );
 
-Deno.test("a revoked lease is told apart from a deleted key", async () => {
+Deno.test("ClaimLostError distinguishes a revoked lease from a deleted or overwritten lock key", async () => {
   await using store = await RaftKV.open(PATIENT);
   for (const [kind, steal] of THEFTS) {
     const time = new VirtualTime();
@@ -83,7 +83,7 @@ Deno.test("a revoked lease is told apart from a deleted key", async () => {
   }
 });
 
-Deno.test("a leader that publishes a new value under its lease stays the leader", async () => {
+Deno.test("an elected leader that updates its election key's value does not lose the leadership", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const leader = await kv.elect("a", LONG);
   await kv.update(leader.key, () => "moved");
@@ -91,7 +91,7 @@ Deno.test("a leader that publishes a new value under its lease stays the leader"
   assertEquals(await lossOf(leader), "deleted");
 });
 
-Deno.test("a holder learns of a deletion that was compacted before its watch began", async () => {
+Deno.test("a lock holder detects a deletion of its key that was compacted before its watch began", async () => {
   await using store = await RaftKV.open(PATIENT);
   const time = new VirtualTime();
   await using kv = clientAt(store, { time });
@@ -103,7 +103,7 @@ Deno.test("a holder learns of a deletion that was compacted before its watch beg
   assertEquals(await lossOf(lock), "deleted");
 });
 
-Deno.test("a holder without a working watch learns of a loss at its next renewal", async () => {
+Deno.test("a lock holder without a working watch detects the loss at its next lease renewal", async () => {
   await using store = await RaftKV.open(PATIENT);
   const time = new VirtualTime();
   await using kv = clientAt(store, { time, intercept: noWatches });
@@ -113,7 +113,7 @@ Deno.test("a holder without a working watch learns of a loss at its next renewal
   assertEquals(await lossOf(lock), "deleted");
 });
 
-Deno.test("a paused holder sees its loss before any timer has run", async () => {
+Deno.test("after a process pause past the TTL, a lock's signal is aborted before any timer has run", async () => {
   await using store = await RaftKV.open(PATIENT);
   let nowMs = 0;
   await using kv = clientOf(store, { timers: { nowMs: () => nowMs, after: () => () => {} } });
@@ -122,7 +122,7 @@ Deno.test("a paused holder sees its loss before any timer has run", async () => 
   assertEquals([lock.signal.aborted, lock.signal.reason.kind], [true, "paused"]);
 });
 
-Deno.test("a short lock opens no watch, and many locks share one", async () => {
+Deno.test("a briefly held lock opens no watch, and many held locks share a prefix watch", async () => {
   await using store = await RaftKV.open(PATIENT);
   for (const [mayShare, expected] of [[true, 3], [false, 10]] as const) {
     const time = new VirtualTime();
@@ -149,7 +149,7 @@ Deno.test("a short lock opens no watch, and many locks share one", async () => {
   }
 });
 
-Deno.test("withLock and a confirmed release reject after a loss that no watch has reported", async () => {
+Deno.test("withLock and release({ confirm: true }) reject if the lock was lost without a watch noticing", async () => {
   await using store = await RaftKV.open(PATIENT);
   await using kv = clientOf(store, { intercept: noWatches });
   for (const [kind, steal] of THEFTS) {
@@ -171,7 +171,7 @@ Deno.test("withLock rejects if the store does not confirm the release", async ()
   assertEquals(error.kind, "unreachable");
 });
 
-Deno.test("a release that is repeated, or whose response is lost, reports no loss", async () => {
+Deno.test("releasing a lock twice, or retrying after a lost response, does not report the lock as lost", async () => {
   await using store = await RaftKV.open(PATIENT);
   let revocations = 0;
   await using kv = clientOf(store, {
@@ -188,7 +188,7 @@ Deno.test("a release that is repeated, or whose response is lost, reports no los
   assertEquals(revocations, 2);
 });
 
-Deno.test("a client whose key is overwritten while it waits joins the queue again", async () => {
+Deno.test("a lock waiter whose key is overwritten rejoins the queue and gets the lock", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const first = await kv.lock("a", LONG);
   const waiting = kv.lock("a", LONG);

@@ -22,7 +22,7 @@ function clientOf(
   return connect({ ...PATIENT, endpoints: [node.url], discover: false, fetch });
 }
 
-Deno.test("an update keeps the expiry of a key, unless it names another", async () => {
+Deno.test("update keeps a key's lease unless it is given a new ttl", async () => {
   await using kv = await RaftKV.open(PATIENT);
   await using lease = await kv.lease(LONG);
   for (const expiry of [LONG, { lease }]) {
@@ -35,7 +35,7 @@ Deno.test("an update keeps the expiry of a key, unless it names another", async 
   assertEquals((await kv.leaseTime(own))?.grantedTtl, 600);
 });
 
-Deno.test("updates of a hot key all succeed, with attempts in proportion to the calls", async () => {
+Deno.test("100 concurrent updates of one key all succeed in fewer than 400 attempts", async () => {
   await using kv = await RaftKV.open(PATIENT);
   await using other = clientOf(kv);
   let attempts = 0;
@@ -47,7 +47,7 @@ Deno.test("updates of a hot key all succeed, with attempts in proportion to the 
   assert(attempts < 400, `${attempts} attempts`);
 });
 
-Deno.test("an update may wait for another update of its key", async () => {
+Deno.test("an update callback can await another update of the same key without deadlock", async () => {
   await using kv = await RaftKV.open(PATIENT);
   await kv.update("n", async (found) => {
     if (found === null) await kv.update("n", () => 1);
@@ -56,7 +56,7 @@ Deno.test("an update may wait for another update of its key", async () => {
   assertEquals((await kv.get("n"))?.value, 2);
 });
 
-Deno.test("one of several clients takes a free lock without waiting, and the others leave nothing", async () => {
+Deno.test("exactly one of several concurrent tryLock calls succeeds, and the others leave no lease behind", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const tries = await Promise.all([1, 2, 3].map(() => kv.tryLock("a", LONG)));
   const [lock, ...others] = tries.filter((each) => each !== null);
@@ -75,7 +75,7 @@ Deno.test("withLock releases its lock, whether the callback returns or throws", 
   assertEquals(await kv.count(LOCKS), 0);
 });
 
-Deno.test("close signals the holder of a lock, then releases it and leaves the queues", async () => {
+Deno.test("close aborts a held lock's signal, then releases the lock and cancels waiting lock calls", async () => {
   await using store = await RaftKV.open(PATIENT);
   await using _taken = await store.lock("b", LONG);
   const order: string[] = [];
@@ -91,7 +91,7 @@ Deno.test("close signals the holder of a lock, then releases it and leaves the q
   assertEquals([order, await store.count(LOCKS)], [["signalled", "revoked", "revoked"], 1]);
 });
 
-Deno.test("close frees a lock whose release is under way", async () => {
+Deno.test("close frees a lock whose release is still in flight", async () => {
   await using store = await RaftKV.open(PATIENT);
   const kv = clientOf(store);
   const lock = await kv.lock("a", LONG);
@@ -99,7 +99,7 @@ Deno.test("close frees a lock whose release is under way", async () => {
   assertEquals(await store.count(LOCKS), 0);
 });
 
-Deno.test("close leaves a lock to expire while its callback runs", async () => {
+Deno.test("close does not release a lock while its withLock callback is running", async () => {
   await using store = await RaftKV.open(PATIENT);
   const kv = clientOf(store);
   const closing = kv.withLock("a", async ({ signal }) => {
@@ -110,7 +110,7 @@ Deno.test("close leaves a lock to expire while its callback runs", async () => {
   assertEquals(await store.count(LOCKS), 1);
 });
 
-Deno.test("close leaves a lock to expire after a write of unknown outcome under it", async () => {
+Deno.test("close does not release a lock if a write made while holding it has an unknown outcome", async () => {
   for (const [isUnder, left] of [[true, 1], [false, 0]] as const) {
     await using store = await RaftKV.open(PATIENT);
     const kv = clientOf(
@@ -127,7 +127,7 @@ Deno.test("close leaves a lock to expire after a write of unknown outcome under 
   }
 });
 
-Deno.test("the result of an increment passes Response.json, and keeps its bigint", async () => {
+Deno.test("increment returns a bigint, and its result can still be serialized by Response.json", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const alone = await kv.increment("n", { delta: 2n ** 60n });
   const txn = await kv.txn().then(increment("n")).commit();

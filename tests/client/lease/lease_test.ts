@@ -32,7 +32,7 @@ function leaseWith(time: VirtualTime, renew: (count: number) => void) {
   return { lease, renewals, lost, closing };
 }
 
-Deno.test("a lease is renewed after a third of its time, again and again", async () => {
+Deno.test("a lease is renewed every third of its TTL", async () => {
   const time = new VirtualTime();
   const { lease, renewals, lost } = leaseWith(time, (count) => {
     if (count === 4) throw GONE;
@@ -43,7 +43,7 @@ Deno.test("a lease is renewed after a third of its time, again and again", async
   assertEquals(time.pending, 0, "nothing is left that would keep a process alive");
 });
 
-Deno.test("a lease is lost when its time is over, counted from when its last renewal was sent", async () => {
+Deno.test("a lease counts as lost one TTL after its last successful renewal was sent", async () => {
   const time = new VirtualTime();
   const { lost } = leaseWith(time, (count) => {
     if (count > 1) throw SILENT;
@@ -52,7 +52,7 @@ Deno.test("a lease is lost when its time is over, counted from when its last ren
   assertEquals(time.nowMs(), 3_000 + 9_000);
 });
 
-Deno.test("a closed client renews no more, and its leases count as lost", () => {
+Deno.test("closing the client stops lease renewals and aborts the lease's signal", () => {
   const time = new VirtualTime();
   const { lease, closing } = leaseWith(time, () => {});
   closing.abort(new DOMException("The client is closed", "AbortError"));

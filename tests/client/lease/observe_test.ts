@@ -11,7 +11,7 @@ const QUEUE = "raftkv/elections/cron/";
 
 const next = async (leaders: ReturnType<Client["observe"]>) => (await leaders.next()).value;
 
-Deno.test("an observer sees each leader and each new value, and no candidate", async () => {
+Deno.test("observe yields each election leader and each change of its value, but no waiting candidate", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const stop = new AbortController();
   const leaders = kv.observe("cron", { signal: stop.signal });
@@ -35,7 +35,7 @@ Deno.test("an observer sees each leader and each new value, and no candidate", a
   await assertRejects(() => leaders.next(), RangeError, "Enough");
 });
 
-Deno.test("an observer continues after a restart and a compaction, and ends with its client", async () => {
+Deno.test("observe continues after a restart and a compaction, and ends when the client closes", async () => {
   using directory = new TemporaryDirectory();
   const options = { ...PATIENT, directory: directory.path };
   let store = await RaftKV.open(options);

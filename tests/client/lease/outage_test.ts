@@ -28,7 +28,7 @@ const aMoment = (time: VirtualTime) =>
 
 const lock = (kv: Kv) => kv.lock("job", { ttl: TTL });
 
-Deno.test("whoever waits in a queue keeps the place through an outage", heavy, async () => {
+Deno.test("a lock waiter keeps its place in the queue through an outage", heavy, async () => {
   const { time, store, kv } = stage();
   store.seize(`${QUEUE}other`);
   const waiting = lock(kv);
@@ -42,7 +42,7 @@ Deno.test("whoever waits in a queue keeps the place through an outage", heavy, a
   assertEquals(time.pending, 0);
 });
 
-Deno.test("a claim that is made in an outage waits for its end", async () => {
+Deno.test("lock() called during an outage acquires the lock once the outage ends", async () => {
   const { time, store, kv } = stage();
   store.fail();
   const waiting = lock(kv);
@@ -54,7 +54,7 @@ Deno.test("a claim that is made in an outage waits for its end", async () => {
   await kv.close();
 });
 
-Deno.test("an outage between the steps of a claim is waited for", async () => {
+Deno.test("lock() survives an outage between granting its lease and writing its key", async () => {
   const { time, store, kv } = stage();
   store.onGrant = () => store.fail();
   const waiting = lock(kv);
@@ -64,7 +64,7 @@ Deno.test("an outage between the steps of a claim is waited for", async () => {
   await kv.close();
 });
 
-Deno.test("whose lease has ended in the queue takes another place", async () => {
+Deno.test("a lock waiter whose lease expires rejoins the queue with a new lease", async () => {
   const { time, store, kv } = stage();
   store.seize(`${QUEUE}other`);
   const waiting = lock(kv);
@@ -75,7 +75,7 @@ Deno.test("whose lease has ended in the queue takes another place", async () => 
   await kv.close();
 });
 
-Deno.test("what is held in an outage is lost within its time, and can be had again after it", async () => {
+Deno.test("a held lock is reported lost within its TTL in an outage, and can be acquired again afterwards", async () => {
   const { time, store, kv } = stage();
   const first = await time.run(lock(kv));
   const lost = new Promise((resolve) => first.signal.addEventListener("abort", resolve));
@@ -95,7 +95,7 @@ Deno.test("what is held in an outage is lost within its time, and can be had aga
   await kv.close();
 });
 
-Deno.test("whoever gives up in an outage is not told that another holds it", async () => {
+Deno.test("lock() that times out in an outage reports an unresponsive store, not another holder", async () => {
   const { time, store, kv } = stage();
   store.fail();
   const given = kv.lock("job", { ttl: TTL, timeoutMs: 30_000 });
@@ -108,7 +108,7 @@ Deno.test("whoever gives up in an outage is not told that another holds it", asy
   await kv.close();
 });
 
-Deno.test("a lease asked for in an outage, without end, has its whole time when it comes", async () => {
+Deno.test("a lease requested during a long outage is not already expired when it is granted", async () => {
   const { time, store, kv } = stage();
   store.fail();
   time.after(100_000, () => store.recover());
@@ -118,7 +118,7 @@ Deno.test("a lease asked for in an outage, without end, has its whole time when 
   await kv.close();
 });
 
-Deno.test("a lock that is released while the next one looks for its holder is not lost to all", async () => {
+Deno.test("a waiter gets a lock that is released between listing the holder and watching it", async () => {
   const { time, store, kv } = stage();
   const other = `${QUEUE}other`;
   store.seize(other);
@@ -129,7 +129,7 @@ Deno.test("a lock that is released while the next one looks for its holder is no
   await kv.close();
 });
 
-Deno.test("a lease is lost before the store may end it, however late the answers were", async () => {
+Deno.test("a lease is reported lost before the server can expire it, even with slow responses", async () => {
   for (const answers of [1, 2, 3]) {
     const { time, store } = stage();
     let [taken, takenMs] = [0, 0];
@@ -162,7 +162,7 @@ Deno.test("a lease is lost before the store may end it, however late the answers
   }
 });
 
-Deno.test("a watch goes on after an outage without a word to its reader", async () => {
+Deno.test("a watch resumes after an outage without an error or an extra event", async () => {
   const { time, store, kv } = stage();
   store.seize("a");
   const events = kv.watch({ key: "a" });

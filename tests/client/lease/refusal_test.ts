@@ -4,7 +4,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { type Client, KvError } from "@raftkv/client";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
-Deno.test("the refusal of a lock or an election names the prefix that covers it", async () => {
+Deno.test("permission_denied for a lock or an election names the key prefix that the token needs", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   const kv = site.connect(node, { token }) as Client;

@@ -54,7 +54,7 @@ Deno.test("an embedded node keeps a key until its registration is closed", async
 });
 
 Deno.test(
-  "[system] ten services stay listed through a failover and a long outage",
+  "[system] ten registered keys are never deleted during a failover and a long outage",
   slow,
   () =>
     withStore(async (store) => {
@@ -80,7 +80,7 @@ Deno.test(
     }, { joiners: 2 }),
 );
 
-Deno.test("a key keeps its lease through an outage that is longer than its ttl", () =>
+Deno.test("a registered key keeps its lease through an outage longer than its TTL", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     await kv.register(KEY, "a", { ttl: 5 });
@@ -92,7 +92,7 @@ Deno.test("a key keeps its lease through an outage that is longer than its ttl",
     assertEquals(await kv.get(KEY), before);
   }));
 
-Deno.test("a key at rest is written once, and expires after its program", () =>
+Deno.test("an undisturbed registered key is written once, and expires after its process is killed", () =>
   withStore(async (store) => {
     const { kv, process, requests } = store.program();
     await kv.register(KEY, "a", { ttl: 2 });
@@ -104,7 +104,7 @@ Deno.test("a key at rest is written once, and expires after its program", () =>
     assertEquals(await store.program().kv.get(KEY), null);
   }));
 
-Deno.test("a key returns after a deletion, an edit and the end of its lease", () =>
+Deno.test("a registered key is rewritten after a deletion, an edit or the expiry of its lease", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     const program = store.program();
@@ -129,7 +129,7 @@ Deno.test("a key returns after a deletion, an edit and the end of its lease", ()
     assertEquals(program.errors, []);
   }));
 
-Deno.test("a key returns with the exact value of the call", () =>
+Deno.test("a deleted registered key is rewritten with the exact value that was passed to register", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     const values = {
@@ -149,7 +149,7 @@ Deno.test("a key returns with the exact value of the call", () =>
     assertEquals(await rawsOf("services/"), await rawsOf("put/"));
   }));
 
-Deno.test("a burst of edits costs few corrections", () =>
+Deno.test("a burst of 40 outside edits of a registered key causes fewer than 10 corrective writes", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     const program = store.program();
@@ -160,7 +160,7 @@ Deno.test("a burst of edits costs few corrections", () =>
     assertEquals(program.errors, []);
   }));
 
-Deno.test("a fight with another writer slows down", () =>
+Deno.test("a registration backs off when another client keeps deleting its key", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     const program = store.program();
@@ -174,7 +174,7 @@ Deno.test("a fight with another writer slows down", () =>
     assertLess(program.requests.filter((each) => each === PUT).length, 25);
   }));
 
-Deno.test("a foreign key is reported and left alone, with or without a lease", () =>
+Deno.test("register reports another client's existing key and waits without overwriting it", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     for (const lifetime of [{}, { lease: (await kv.lease({ ttl: 60 })).id }]) {
@@ -190,7 +190,7 @@ Deno.test("a foreign key is reported and left alone, with or without a lease", (
     }
   }));
 
-Deno.test("each write is conditional, and closing leaves a foreign key", () =>
+Deno.test("a registration neither overwrites nor deletes a key that another client has recreated", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     for (const change of [() => kv.delete(KEY), () => kv.put(KEY, "edited")]) {
@@ -208,7 +208,7 @@ Deno.test("each write is conditional, and closing leaves a foreign key", () =>
     }
   }));
 
-Deno.test("the second registration of a key waits for the end of the first", () =>
+Deno.test("a second registration of the same key waits until the first is closed", () =>
   withStore(async (store) => {
     const program = store.program();
     const first = await program.kv.register(KEY, "first");
@@ -223,7 +223,7 @@ Deno.test("the second registration of a key waits for the end of the first", () 
     assertEquals((await program.kv.get(KEY))?.value, "second");
   }));
 
-Deno.test("a grant and a write of unknown outcome are repeated", () =>
+Deno.test("register retries a lease grant or a put whose outcome is unknown", () =>
   withStore(async (store) => {
     for (const request of [GRANT, PUT]) {
       const program = store.program();
@@ -236,7 +236,7 @@ Deno.test("a grant and a write of unknown outcome are repeated", () =>
     }
   }));
 
-Deno.test("register waits for a store that is late", () =>
+Deno.test("register waits for a store that is not up yet", () =>
   withStore(async (store) => {
     store.stop();
     const registering = store.program({ timeoutMs: 500 }).kv.register(KEY, "a");
@@ -246,7 +246,7 @@ Deno.test("register waits for a store that is late", () =>
     await untilListed(store, "a", 0);
   }));
 
-Deno.test("a lasting refusal rejects the call, and leaves no lease", () =>
+Deno.test("register rejects on invalid arguments or a permanent error, and leaves no lease", () =>
   withStore(async (store) => {
     const program = store.program();
     const { kv } = program;
@@ -260,7 +260,7 @@ Deno.test("a lasting refusal rejects the call, and leaves no lease", () =>
     assertEquals(await leasesOf(kv), []);
   }));
 
-Deno.test("a later refusal is reported and outlasted, with one lease and pauses", () =>
+Deno.test("a running registration reports quota_exceeded and retries with backoff under the same lease", () =>
   withStore(async (store) => {
     const program = store.program();
     await program.kv.register(KEY, "a");
@@ -274,7 +274,7 @@ Deno.test("a later refusal is reported and outlasted, with one lease and pauses"
     await untilListed(store, "a");
   }));
 
-Deno.test("closing, the signal and closing the client each remove the key", () =>
+Deno.test("close(), aborting the signal and closing the client each delete the registered key", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     for (const end of ["close", "signal", "client", "both"]) {
@@ -291,7 +291,7 @@ Deno.test("closing, the signal and closing the client each remove the key", () =
     }
   }));
 
-Deno.test("an end at any time of the call leaves no key and no timer", () =>
+Deno.test("aborting or closing the client at any point during register leaves no key and no timer", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     for (let delayMs = 0, isLate = false; !isLate; delayMs += 12) {
@@ -309,7 +309,7 @@ Deno.test("an end at any time of the call leaves no key and no timer", () =>
     }
   }));
 
-Deno.test("closing ends in an outage, and the key expires", () =>
+Deno.test("closing a registration returns during an outage, and the key expires later", () =>
   withStore(async (store) => {
     const program = store.program();
     const registration = await program.kv.register(KEY, "a", { ttl: 2 });
@@ -319,7 +319,7 @@ Deno.test("closing ends in an outage, and the key expires", () =>
     await store.until(async () => await program.kv.get(KEY) === null);
   }));
 
-Deno.test("a key keeps its lease in a backup that has both", () =>
+Deno.test("a registered key keeps its lease after the restore of a backup that contains both", () =>
   withStore(async (store) => {
     const program = store.program();
     await program.kv.register(KEY, "a", { ttl: 3 });
@@ -330,7 +330,7 @@ Deno.test("a key keeps its lease in a backup that has both", () =>
     assertEquals([found?.lease, found?.modRevision, isTaken(program)], [lease, modRevision, false]);
   }));
 
-Deno.test("a key returns after the restore of a backup without it", () =>
+Deno.test("a registered key is rewritten after the restore of a backup without it", () =>
   withStore(async (store) => {
     const backup = await store.backUp();
     await store.program().kv.register(KEY, "a");
@@ -338,7 +338,7 @@ Deno.test("a key returns after the restore of a backup without it", () =>
     await untilListed(store, "a");
   }));
 
-Deno.test("a key returns in a restored store whose revisions are lower", () =>
+Deno.test("a registration keeps working after a restore that lowers the store's revision", () =>
   withStore(async (store) => {
     await store.program().kv.put(KEY, "foreign");
     const backup = await store.backUp();
@@ -354,7 +354,7 @@ Deno.test("a key returns in a restored store whose revisions are lower", () =>
     await untilListed(store, "a");
   }));
 
-Deno.test("a foreign lease with the same id in a restored store is left alone", () =>
+Deno.test("after a restore, a registration neither uses nor revokes another client's lease with the same id", () =>
   withStore(async (store) => {
     const { id } = await store.program().kv.lease({ ttl: 600 });
     const backup = await store.backUp();
@@ -369,7 +369,7 @@ Deno.test("a foreign lease with the same id in a restored store is left alone", 
     assertEquals(await leasesOf(kv), [id]);
   }));
 
-Deno.test("an empty store's key with the same revision and lease is foreign", () =>
+Deno.test("in a replaced store, a registration leaves alone another client's key with equal revision and lease id", () =>
   withStore(async (store) => {
     const program = store.program();
     const registration = await program.kv.register(KEY, "a");
@@ -386,7 +386,7 @@ Deno.test("an empty store's key with the same revision and lease is foreign", ()
     assertEquals([value, lease, modRevision], ["foreign", before.lease, before.modRevision]);
   }));
 
-Deno.test("among stores without ids, a foreign key with the same lease is left alone", () =>
+Deno.test("in a replaced store without a store id, a registration leaves alone another's key with its lease id", () =>
   withStore(async (store) => {
     const program = store.program();
     const registration = await program.kv.register(KEY, "a");
@@ -403,7 +403,7 @@ Deno.test("among stores without ids, a foreign key with the same lease is left a
     assertEquals([found?.value, found?.lease], ["foreign", lease]);
   }, { versionMax: 4 }));
 
-Deno.test("a client that closes in an empty store revokes its new leases alone", () =>
+Deno.test("closing a client after the store was replaced revokes only the leases that it got from the new store", () =>
   withStore(async (store) => {
     const program = store.program();
     await program.kv.register("services/b", "b");
@@ -420,7 +420,7 @@ Deno.test("a client that closes in an empty store revokes its new leases alone",
   }));
 
 Deno.test(
-  "[system] services that began before their store stay listed through a rolling restart",
+  "[system] keys registered before the cluster started stay unchanged through a rolling restart",
   slow,
   () =>
     withStore(async (store) => {
@@ -447,7 +447,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a key outlasts two renewals that get no response",
+  "[system] a registered key survives two lease renewals that get no response",
   slow,
   () =>
     withStore(async (store) => {
@@ -462,7 +462,7 @@ Deno.test(
     }, { joiners: 2 }),
 );
 
-Deno.test("set changes the value without a gap, and the newest one is restored", () =>
+Deno.test("registration.set updates the key in place, and the newest value is rewritten after a loss", () =>
   withStore(async (store) => {
     const { kv, errors } = store.program();
     const registration = await kv.register(KEY, "a");
@@ -486,7 +486,7 @@ Deno.test("set changes the value without a gap, and the newest one is restored",
     await assertRejects(() => registration.set("g"), DOMException, "registration is closed");
   }));
 
-Deno.test("values that come faster than writes are written all along", () =>
+Deno.test("registration.set calls that outpace the writes still make progress, and the last value wins", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     const registration = await kv.register(KEY, 0);
@@ -500,7 +500,7 @@ Deno.test("values that come faster than writes are written all along", () =>
     assertEquals((await kv.get(KEY))?.value, 500);
   }));
 
-Deno.test("a value that is refused changes nothing", () =>
+Deno.test("a value that registration.set rejects does not replace the last accepted value", () =>
   withStore(async (store) => {
     const { kv, errors } = store.program();
     const registration = await kv.register(KEY, "a");
@@ -513,7 +513,7 @@ Deno.test("a value that is refused changes nothing", () =>
     assertEquals([code, errors], ["value_too_large", []]);
   }));
 
-Deno.test("set leaves a foreign key alone, and its value counts after a timeout", () =>
+Deno.test("registration.set times out on another client's key, and writes its value once that key is deleted", () =>
   withStore(async (store) => {
     const program = store.program();
     const registration = await program.kv.register(KEY, "a");

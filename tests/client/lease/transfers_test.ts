@@ -18,7 +18,7 @@ class ReportingSocket extends VirtualWebSocket {
 
 for (const direction of ["reads", "writes"]) {
   Deno.test(
-    `leases outlast their program's ${direction}, with one further connection`,
+    `leases are renewed over one extra WebSocket while bulk ${direction} saturate a slow link`,
     heavy,
     () =>
       withStore(async (store) => {

@@ -113,35 +113,39 @@ async function historyOf(kv: Namespace): Promise<unknown[]> {
 }
 
 for (const seed of [1, 2, 3]) {
-  Deno.test(`views behave as stores of their own, with seed ${seed}`, heavy, async () => {
-    await using owned = new AsyncDisposableStack();
-    const open = async () => owned.use(await RaftKV.open({ timeoutMs: 60_000 }));
-    const shared = await open();
-    for (const name of NAMES) await shared.put(name, "outside");
-    const pairs = await Array.fromAsync(
-      NAMES,
-      async (name) => [shared.namespace(name), await open()],
-    );
-    const prng = new Prng(seed, "namespaces");
-    const compare = async (pair: readonly Namespace[], call: Call) => {
-      const [actual, expected] = await Promise.all(pair.map((kv) => outcomeOf(call(kv))));
-      assertEquals(actual, expected, `${call}`);
-      return actual!;
-    };
-    for (let step = 0; step < STEPS; step++) await compare(prng.pick(pairs)!, drawCall(prng));
-    for (const pair of pairs) assert((await compare(pair, historyOf)).includes('"delete"'));
+  Deno.test(
+    `random calls on namespaces give the same results as on separate stores, with seed ${seed}`,
+    heavy,
+    async () => {
+      await using owned = new AsyncDisposableStack();
+      const open = async () => owned.use(await RaftKV.open({ timeoutMs: 60_000 }));
+      const shared = await open();
+      for (const name of NAMES) await shared.put(name, "outside");
+      const pairs = await Array.fromAsync(
+        NAMES,
+        async (name) => [shared.namespace(name), await open()],
+      );
+      const prng = new Prng(seed, "namespaces");
+      const compare = async (pair: readonly Namespace[], call: Call) => {
+        const [actual, expected] = await Promise.all(pair.map((kv) => outcomeOf(call(kv))));
+        assertEquals(actual, expected, `${call}`);
+        return actual!;
+      };
+      for (let step = 0; step < STEPS; step++) await compare(prng.pick(pairs)!, drawCall(prng));
+      for (const pair of pairs) assert((await compare(pair, historyOf)).includes('"delete"'));
 
-    // These come last, because a whole store shows the keys of its locks.
-    const held = new Map<Namespace, Claim | null>();
-    for (let step = 0; step < 30; step++) {
-      const [name, releases] = [prng.pick(["a", "0/a", "shop/a", ""])!, prng.chance(0.5)];
-      await compare(prng.pick(pairs)!, async (kv) => {
-        if (releases) await held.get(kv)?.release();
-        held.set(kv, await kv.tryLock(name, { ttl: 600 }));
-        if (await kv.elected(name) === null) await kv.elect(name, { value: step, ttl: 600 });
-        return [held.get(kv) === null, await kv.elected(name)];
-      });
-    }
-    for (const name of NAMES) assertEquals((await shared.get(name))?.value, "outside");
-  });
+      // These come last, because a whole store shows the keys of its locks.
+      const held = new Map<Namespace, Claim | null>();
+      for (let step = 0; step < 30; step++) {
+        const [name, releases] = [prng.pick(["a", "0/a", "shop/a", ""])!, prng.chance(0.5)];
+        await compare(prng.pick(pairs)!, async (kv) => {
+          if (releases) await held.get(kv)?.release();
+          held.set(kv, await kv.tryLock(name, { ttl: 600 }));
+          if (await kv.elected(name) === null) await kv.elect(name, { value: step, ttl: 600 });
+          return [held.get(kv) === null, await kv.elected(name)];
+        });
+      }
+      for (const name of NAMES) assertEquals((await shared.get(name))?.value, "outside");
+    },
+  );
 }

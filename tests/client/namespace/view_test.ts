@@ -7,7 +7,7 @@ import { withStore } from "../../support/client/virtual_store.ts";
 
 const open = () => RaftKV.open({ timeoutMs: 60_000 });
 
-Deno.test("a view needs a plain name, has no method of an operator, and ends with its client", async () => {
+Deno.test("namespace() rejects invalid names, has no admin methods, and closes with its client", async () => {
   await using kv = await open();
   for (const name of ["", "a/b", "deno", "raftkv", undefined]) {
     assertThrows(() => kv.namespace(name!), TypeError);
@@ -18,7 +18,7 @@ Deno.test("a view needs a plain name, has no method of an operator, and ends wit
   await assertRejects(() => shop.get("a"), DOMException, "closed");
 });
 
-Deno.test("the keys, locks and elections of a view are those of their full names", async () => {
+Deno.test("a namespace's keys, locks and elections are the plain client's with the namespace as a prefix", async () => {
   await using kv = await open();
   const shop = kv.namespace("shop");
   await shop.put("pageSize", 20);
@@ -29,7 +29,7 @@ Deno.test("the keys, locks and elections of a view are those of their full names
   assertEquals([await shop.tryLock("nightly"), await kv.elected("scheduler")], [null, null]);
 });
 
-Deno.test("held() works in every view by its mark, and never by the text of its key", async () => {
+Deno.test("lock.held() works in any namespace, while a condition on lock.key works only on the plain client", async () => {
   await using kv = await open();
   const shop = kv.namespace("shop");
   for (const owner of [shop, kv]) {
@@ -46,7 +46,7 @@ Deno.test("held() works in every view by its mark, and never by the text of its 
   }
 });
 
-Deno.test("no cursor, lease, stray option or nested transaction leads out of a view", async () => {
+Deno.test("no cursor, lease, extra option or nested transaction reaches keys outside a namespace", async () => {
   await using kv = await open();
   const shop = kv.namespace("shop");
   const lease = await shop.lease({ ttl: 600 });
@@ -59,7 +59,7 @@ Deno.test("no cursor, lease, stray option or nested transaction leads out of a v
   await assertRejects(() => shop.txn().then(nested).commit(), KvError, "operation txn");
 });
 
-Deno.test("the errors of a view name relative keys", async () => {
+Deno.test("error messages of a namespace show keys without its prefix", async () => {
   const rootToken = "0123456789abcdef0123456789abcdef";
   await using root = await RaftKV.open({ rootToken, listen: "127.0.0.1:0", timeoutMs: 60_000 });
   const own = root.namespace("shop");
@@ -91,7 +91,7 @@ Deno.test("the errors of a view name relative keys", async () => {
   }
 });
 
-Deno.test("the updates of one key take turns across views", async () => {
+Deno.test("updates of one key through a namespace and the plain client are serialized, without retries", async () => {
   // No turn runs out, however busy the machine is.
   const timers = { nowMs: () => 0, after: () => () => {} };
   await using store = await open();
@@ -104,7 +104,7 @@ Deno.test("the updates of one key take turns across views", async () => {
 });
 
 Deno.test(
-  "the mirror and the registration of a view follow a restart and a restore",
+  "a namespace's mirror and registration keep working after a restart and a restore",
   () =>
     withStore(async (store) => {
       const { kv } = store.program();
@@ -122,7 +122,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a bound that is null by mistake deletes nothing", async () => {
+Deno.test("deleteRange in a namespace rejects a null start, end or prefix and deletes nothing", async () => {
   await using kv = await open();
   const shop = kv.namespace("shop");
   await shop.put("a", 1);

@@ -79,7 +79,7 @@ const TRIALS: Readonly<Record<keyof Namespace, readonly Trial[]>> = {
 };
 
 Deno.test(
-  "every method of a view refuses the arguments that the plain client refuses",
+  "every namespace method rejects the arguments that the plain client rejects",
   heavy,
   async () => {
     await using cluster = new InProcessCluster(IN_MEMORY);

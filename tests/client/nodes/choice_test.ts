@@ -18,7 +18,7 @@ for (const transport of TRANSPORTS) {
     assertEquals(requests.map(({ node }) => node.id), ["n1", "n1"]);
   });
 
-  Deno.test(`${transport}: a request passes over nodes that are known to be silent or cut off`, async () => {
+  Deno.test(`${transport}: a request skips nodes that are known to be unresponsive or partitioned`, async () => {
     const network = new FakeNetwork(5);
     const { time, routes } = network;
     routes.slice(0, 2).forEach((route) => network.silence(route));
@@ -29,7 +29,7 @@ for (const transport of TRANSPORTS) {
   });
 }
 
-Deno.test("the node of the first request decides the store, although a stranger is quicker", async () => {
+Deno.test("a write fails with different_clusters if another cluster's node responds before the chosen node", async () => {
   const network = new FakeNetwork(2);
   const { time, routes } = network;
   routes[0]!.dialMs = 100;
@@ -48,7 +48,7 @@ Deno.test("the node of the first request decides the store, although a stranger 
 });
 
 for (const fault of ["cutOff", "silence"] as const) {
-  Deno.test(`after a break, a watch goes to the one node with a leader (${fault})`, async () => {
+  Deno.test(`when its node fails, a watch reconnects to the only node that has a leader (${fault})`, async () => {
     const network = new FakeNetwork(5);
     const { time, routes } = network;
     await using kv = network.connect("WebSocket");
@@ -62,7 +62,7 @@ for (const fault of ["cutOff", "silence"] as const) {
   });
 }
 
-Deno.test("after a break, watches spread over the nodes, although one is quicker", async () => {
+Deno.test("when their node fails, watches reconnect to a random node, not always the fastest", async () => {
   const chosen = [];
   for (const chance of [0.2, 0.7]) {
     const network = new FakeNetwork();
@@ -81,7 +81,7 @@ Deno.test("after a break, watches spread over the nodes, although one is quicker
   assertEquals(chosen, [["n1", "n2"], ["n1", "n3"]]);
 });
 
-Deno.test("a watch moves to a learned node only if no given one has a leader", async () => {
+Deno.test("a watch moves to a discovered node only if no configured node has a leader", async () => {
   for (const [cutOff, expected] of [[1, "n2"], [2, "n3"]] as const) {
     const network = new FakeNetwork();
     const { time, routes, cluster } = network;
@@ -112,7 +112,7 @@ function nearPicker(random: () => number): EndpointPicker {
   return picker;
 }
 
-Deno.test("after a rolling restart, stale reads are spread over the given endpoints again", () => {
+Deno.test("after a rolling restart, stale reads are spread over the configured endpoints again", () => {
   const chosen = [0, 0.3, 0.6, 0.9].map((chance) => {
     const picker = nearPicker(() => chance);
     for (const url of NEAR) {
@@ -125,7 +125,7 @@ Deno.test("after a rolling restart, stale reads are spread over the given endpoi
   assertEquals(chosen, [NEAR[0], NEAR[0], NEAR[1], NEAR[1]]);
 });
 
-Deno.test("a learned endpoint serves while the given ones cannot", () => {
+Deno.test("a discovered endpoint is used only while the configured ones are unavailable", () => {
   const picker = nearPicker(() => 0.5);
   const choice = (avoid: string[] = []) => picker.choose({ preference: "any", avoid });
   picker.onUnavailable(NEAR[1]!, { nodeId: null, leaderId: FAR[0]! });

@@ -10,7 +10,7 @@ import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 
 Deno.test(
-  "[system] every kind of call outlives the only member that it was given",
+  "[system] reads, watches, locks and queue listeners survive the removal of the only configured member",
   slow,
   async () => {
     using root = new TemporaryDirectory();

@@ -23,14 +23,14 @@ Deno.test("a leader named by a node is preferred once its URL is known", () => {
   assertEquals(cache.choose(leaderFirst), B);
 });
 
-Deno.test("reads that may be stale leave the leader alone", () => {
+Deno.test("stale reads do not prefer the leader", () => {
   const cache = new EndpointPicker([A, B], () => 0);
   cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
   assertEquals(cache.choose(leaderFirst), B);
   assertEquals(cache.choose(anyone), A);
 });
 
-Deno.test("an endpoint without an answer rests, longer each time in a row", () => {
+Deno.test("an unresponsive endpoint is avoided for longer after each consecutive failure", () => {
   const cache = new EndpointPicker([A, B], () => 0);
   cache.onNoResponse(A, 0);
   assertEquals(cache.choose(leaderFirst), B);
@@ -40,7 +40,7 @@ Deno.test("an endpoint without an answer rests, longer each time in a row", () =
   assertEquals(cache.choose(leaderFirst), A, "the other rests twice as long");
 });
 
-Deno.test("a dead leader is forgotten until someone names it again and it has answered", () => {
+Deno.test("an unresponsive leader is not chosen again until it responds, even if other nodes name it", () => {
   const cache = new EndpointPicker([A, B], () => 0);
   cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
   cache.onNoResponse(B, 0);
@@ -52,7 +52,7 @@ Deno.test("a dead leader is forgotten until someone names it again and it has an
   assertEquals(cache.choose(leaderFirst), B);
 });
 
-Deno.test("the endpoint that has just failed is tried again only if it is alone", () => {
+Deno.test("the endpoint that has just failed is retried only if it is the only one", () => {
   const two = new EndpointPicker([A, B], () => 0);
   two.onResponse(A, { nodeId: "n1", leaderId: "n1" });
   assertEquals(two.choose({ ...leaderFirst, avoid: [A] }), B);
@@ -60,7 +60,7 @@ Deno.test("the endpoint that has just failed is tried again only if it is alone"
   assertEquals(one.choose({ ...leaderFirst, avoid: [A] }), A);
 });
 
-Deno.test("a node that cannot serve hands over to the next one in turn", () => {
+Deno.test("after a node reports that it is unavailable, the next endpoint is chosen", () => {
   const cache = new EndpointPicker([A, B, C], () => 0);
   cache.onResponse(A, { nodeId: "n1", leaderId: "n1" });
   cache.onUnavailable(A, { nodeId: "n1", leaderId: null });
@@ -68,7 +68,7 @@ Deno.test("a node that cannot serve hands over to the next one in turn", () => {
   assertEquals(cache.choose(anyone), B);
 });
 
-Deno.test("members that the cluster tells of are added once, and given URLs are kept", () => {
+Deno.test("discovered members are added once, and configured URLs are kept", () => {
   const cache = new EndpointPicker(["http://localhost:1"], () => 0);
   cache.onResponse("http://localhost:1", { nodeId: "n1", leaderId: null });
   const members = [
@@ -108,7 +108,7 @@ Deno.test("endpoints must be http or https URLs, and there must be one", () => {
   assertEquals(new EndpointPicker(["http://a:1/base/"], () => 0).urls, ["http://a:1/base"]);
 });
 
-Deno.test("a member's new URL replaces its learned one, and stands in for a given one that fails", () => {
+Deno.test("a member's new URL replaces its discovered URL, and is added when its configured URL fails", () => {
   const cache = new EndpointPicker([A], () => 0);
   cache.onResponse(A, { nodeId: "n1", leaderId: "n1" });
   cache.learnMembers([{ id: "n1", url: A }, { id: "n2", url: B }], "n1");
@@ -118,7 +118,7 @@ Deno.test("a member's new URL replaces its learned one, and stands in for a give
   assertEquals(cache.urls, [A, C, "http://d:1"]);
 });
 
-Deno.test("two stores are described with their quorums, and with the node to stop", () => {
+Deno.test("the error for endpoints of two clusters says which has a quorum and which node to stop", () => {
   const picker = new EndpointPicker([A, B], () => 0);
   picker.onResponse(A, { nodeId: "n3", leaderId: null, clusterId: "lost" });
   picker.onResponse(B, { nodeId: "n1", leaderId: "n1", clusterId: "recovered" });
@@ -129,7 +129,7 @@ Deno.test("two stores are described with their quorums, and with the node to sto
   assert(picker.stores.split?.includes("Neither has a quorum"));
 });
 
-Deno.test("an empty node that waits to join does not count as the store that its URL had", () => {
+Deno.test("an empty node that waits to join is not counted as the old cluster that had its URL", () => {
   const picker = new EndpointPicker([A, B], () => 0);
   const lost = { nodeId: "n2", leaderId: "n2", clusterId: "lost" };
   const recovered = { nodeId: "n1", leaderId: "n1", clusterId: "recovered" };
@@ -142,7 +142,7 @@ Deno.test("an empty node that waits to join does not count as the store that its
   assert(picker.stores.split !== null);
 });
 
-Deno.test("a client follows a recovery to a given endpoint that only its member list has named", () => {
+Deno.test("the picker switches to a recovered cluster at a configured endpoint that it never contacted before", () => {
   const picker = new EndpointPicker([A, B], () => 0);
   const recovered = { nodeId: "n2", leaderId: "n2", clusterId: "recovered" };
   picker.onResponse(A, { nodeId: "n1", leaderId: "n1", clusterId: "lost" });
@@ -152,7 +152,7 @@ Deno.test("a client follows a recovery to a given endpoint that only its member 
   assert(picker.maybeChangeStore([{ url: B, source: recovered, lacksQuorum: false }]));
 });
 
-Deno.test("clients that leave a node spread over those that are up", () => {
+Deno.test("clients that fail over spread across the nodes that are up", () => {
   const homes = [0, 0.3, 0.6, 0.9].map((chance) => {
     const chances = [0];
     const picker = new EndpointPicker([A, B, C, "http://d:1"], () => chances.pop() ?? chance);

@@ -27,7 +27,7 @@ function connected(options: Pick<ConnectOptions, "endpoints" | "fetch"> & Partia
 const pause = (time: VirtualTime, ms: number) =>
   time.run(new Promise<void>((resolve) => void time.after(ms, resolve)));
 
-Deno.test("an address that was learnt and swallows what it is sent costs no request", async () => {
+Deno.test("a discovered address that never responds delays no request", async () => {
   const cluster = new FakeCluster();
   cluster.leader = "n2";
   cluster.fault = ({ node }) => node.id === "n1" ? null : "hang";
@@ -51,7 +51,7 @@ Deno.test("an address that was learnt and swallows what it is sent costs no requ
   assertEquals(time.pending, 0);
 });
 
-Deno.test("behind an address that was learnt there may be another cluster: it gets nothing", async () => {
+Deno.test("no write goes to a discovered address that belongs to another cluster", async () => {
   const [meant, other] = [clusterAt("meant", { size: 2 }), clusterAt("other", { size: 2 })];
   // The second node reports a URL that belongs to another host from the client's view.
   meant.leader = other.leader = "n2";
@@ -93,7 +93,7 @@ Deno.test("endpoints of two clusters are refused before anything is written", as
   }
 });
 
-Deno.test("a node of another cluster that comes late, in place of one that died, gets nothing", async () => {
+Deno.test("no write goes to another cluster's node that comes up after the client's own node died", async () => {
   const [one, other] = [clusterAt("one"), clusterAt("other")];
   other.fault = () => "refuse";
   const endpoints = [...one.urls, ...other.urls];
@@ -128,7 +128,7 @@ Deno.test("a cluster that was restored under the same addresses is used again", 
   await kv.close();
 });
 
-Deno.test("a write with little time is not kept from being sent by an endpoint that says nothing", async () => {
+Deno.test("a write with a short timeout succeeds although one endpoint is unresponsive", async () => {
   const cluster = new FakeCluster();
   cluster.fault = ({ node }) => node.id === "n3" ? "hang" : null;
   const { time, kv } = connected({ endpoints: cluster.urls, fetch: cluster.fetch });
@@ -138,7 +138,7 @@ Deno.test("a write with little time is not kept from being sent by an endpoint t
   await kv.close();
 });
 
-Deno.test("an endpoint that swallows what it is sent holds up the first write for a moment, and no other", async () => {
+Deno.test("an unresponsive endpoint delays the first write by at most 500 ms, and later writes not at all", async () => {
   const cluster = new FakeCluster();
   cluster.fault = ({ node }) => node.id === "n3" ? "hang" : null;
   const { time, kv } = connected({ endpoints: cluster.urls, fetch: cluster.fetch });
@@ -153,7 +153,7 @@ Deno.test("an endpoint that swallows what it is sent holds up the first write fo
   await kv.close();
 });
 
-Deno.test("a client follows a recovery once the old cluster has no quorum, and notices its return", async () => {
+Deno.test("a client switches to a recovered cluster when the old one loses quorum, and fails if it regains it", async () => {
   const old = clusterAt("site", { size: 3 });
   const recovered = clusterAt("site", { clusterId: "recovered" });
   let route = network(old);
@@ -179,7 +179,7 @@ Deno.test("a client follows a recovery once the old cluster has no quorum, and n
   await kv.close();
 });
 
-Deno.test("a write whose response was lost is not repeated in the next store", async () => {
+Deno.test("a write whose response was lost is not retried once the cluster id has changed", async () => {
   const cluster = new FakeCluster(1);
   const { time, kv } = connected({ endpoints: cluster.urls, fetch: cluster.fetch });
   await time.run(kv.put("x", 1));

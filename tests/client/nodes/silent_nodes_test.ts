@@ -24,7 +24,7 @@ function twoFallSilent() {
   return { time, watched, options };
 }
 
-Deno.test("a watch whose node falls silent passes over the other silent ones", async () => {
+Deno.test("a new watch whose node does not respond skips the other unresponsive nodes", async () => {
   const { time, watched, options } = twoFallSilent();
   await using kv = connect(options);
   // A first watch lets the client hear from all nodes.
@@ -37,7 +37,7 @@ Deno.test("a watch whose node falls silent passes over the other silent ones", a
   assertEquals(watched, ["n1.test", "n1.test", "n3.test"]);
 });
 
-Deno.test("a watch does the same if the silence begins in an open stream", async () => {
+Deno.test("a watch whose open stream goes silent reconnects past the other unresponsive nodes", async () => {
   const { time, watched, options } = twoFallSilent();
   await using kv = connect(options);
   const events = kv.watch({ bookmarks: true });
@@ -47,7 +47,7 @@ Deno.test("a watch does the same if the silence begins in an open stream", async
   assertEquals(watched, ["n1.test", "n3.test"]);
 });
 
-Deno.test("a status with a short time limit arrives although a member is silent", async () => {
+Deno.test("status() with a short timeout succeeds although the node waits for an unresponsive member", async () => {
   const time = new VirtualTime();
   const status = { clusterId: "c", nodeId: "n1", leaderId: "n1", term: 1, nodes: [] };
   const fetch = async (address: string, { signal }: RequestInit): Promise<Response> => {
@@ -60,7 +60,7 @@ Deno.test("a status with a short time limit arrives although a member is silent"
   assertEquals(await time.run(kv.status({ timeoutMs: 2_000 })), status);
 });
 
-Deno.test("a watch over HTTP notices a new store that draws its id after it has accepted the watch", async () => {
+Deno.test("an HTTP watch emits reset when a replaced store gets its store id only after accepting the watch", async () => {
   const time = new VirtualTime();
   const streams: ReadableStreamDefaultController[] = [];
   let storeId: string | null = "old";
@@ -86,7 +86,7 @@ Deno.test("a watch over HTTP notices a new store that draws its id after it has 
   await events.return();
 });
 
-Deno.test("a client that only watches learns that a failed node is back", async () => {
+Deno.test("a client that only watches still probes /health of a failed node", async () => {
   const time = new VirtualTime();
   const asked: string[] = [];
   const fetch = (address: string): Promise<Response> => {

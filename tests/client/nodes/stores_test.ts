@@ -61,7 +61,7 @@ async function twoStores(transport: "HTTP" | "WebSocket") {
 }
 
 for (const transport of ["HTTP", "WebSocket"] as const) {
-  Deno.test(`endpoints of two stores are refused until one stops (${transport})`, async () => {
+  Deno.test(`endpoints of two different stores fail with different_clusters until one stops (${transport})`, async () => {
     await using stores = await twoStores(transport);
     await stores.leadToSecond(B);
     await using kv = connect(stores.options);
@@ -73,7 +73,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
     await until("a write", () => kv.put("x", 1).catch(() => false));
   });
 
-  Deno.test(`another store at a member's URL applies no change (${transport})`, async () => {
+  Deno.test(`a lease revocation is not applied to another store that took over a member's URL (${transport})`, async () => {
     await using stores = await twoStores(transport);
     await using kv = connect(stores.options);
     const lease = await kv.lease({ ttl: 600 });
@@ -87,7 +87,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
     assertEquals(await kv.get("x"), null);
   });
 
-  Deno.test(`a client follows a new start, in a new session (${transport})`, async () => {
+  Deno.test(`a client opens a new session when a fresh store replaces its store (${transport})`, async () => {
     await using stores = await twoStores(transport);
     await using kv = connect(stores.options);
     await kv.put("x", "old");
@@ -100,7 +100,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
     assertEquals((await stores.second.get("x"))?.value, "new");
   });
 
-  Deno.test(`a new start ends leases and locks, and spares their namesakes (${transport})`, async () => {
+  Deno.test(`a store replacement ends a client's leases and locks, but not new ones with equal ids (${transport})`, async () => {
     await using stores = await twoStores(transport);
     await using kv = connect(stores.options);
     const take = async (client: Kv) => ({
@@ -123,7 +123,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
     await theirs.kept.release({ confirm: true });
   });
 
-  Deno.test(`a silent watch follows its client to a new store (${transport})`, async () => {
+  Deno.test(`an idle watch emits reset when its client switches to a new store (${transport})`, async () => {
     await using stores = await twoStores(transport);
     // No message arrives, and no limit of silence ends the watch.
     const after = (delayMs: number, ring: () => void) =>
@@ -139,7 +139,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
     await events.return();
   });
 
-  Deno.test(`a watch follows a new start with a reset (${transport})`, async () => {
+  Deno.test(`a watch emits reset when a fresh store replaces its store (${transport})`, async () => {
     await using stores = await twoStores(transport);
     await using kv = connect(stores.options);
     const { revision } = await stores.first.put("x", "old");
@@ -154,7 +154,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
   });
 }
 
-Deno.test("an observer sees the leader of a new store that has the key of the old one", async () => {
+Deno.test("observe yields a replacement store's election leader even if its key and token equal the old one's", async () => {
   await using stores = await twoStores("WebSocket");
   await using kv = connect(stores.options);
   const old = await stores.first.elect("e", { value: "old", ttl: 600 });
@@ -167,7 +167,7 @@ Deno.test("an observer sees the leader of a new store that has the key of the ol
   await leaders.return();
 });
 
-Deno.test("a watch of Deno KV sees a new store's value that has the old versionstamp", async () => {
+Deno.test("a Deno KV watch yields a replacement store's value even if its versionstamp equals the old one", async () => {
   await using stores = await twoStores("HTTP");
   const write = async (host: string, value: string) => {
     using kv = await openKv({ endpoints: [`http://${host}`], discover: false, timeoutMs: 60_000 });
@@ -184,7 +184,7 @@ Deno.test("a watch of Deno KV sees a new store's value that has the old versions
   await states.cancel();
 });
 
-Deno.test("a client of Deno KV stays with its store", async () => {
+Deno.test("a Deno KV client stays with its store when one of its endpoints points to another store", async () => {
   await using stores = await twoStores("HTTP");
   using kv = await openKv(stores.options);
   await kv.set(["x"], 1);

@@ -33,7 +33,7 @@ async function twoClusters() {
   return Object.assign(stack, { blue, green, state, options });
 }
 
-Deno.test("a client fails while its proxy has left a store that serves, and then follows", async () => {
+Deno.test("after a proxy switches clusters, writes fail until the old cluster stops, then go to the new one", async () => {
   await using clusters = await twoClusters();
   const { blue, green, state, options } = clusters;
   await using kv = connect(options);
@@ -57,7 +57,7 @@ Deno.test("a client fails while its proxy has left a store that serves, and then
   assertEquals((await green.get("after"))?.value, 2);
 });
 
-Deno.test("a client that goes straight to a member looks at its proxy every minute", async () => {
+Deno.test("a client that bypasses its proxy detects within a minute that the proxy has switched clusters", async () => {
   await using clusters = await twoClusters();
   const { blue, green, state, options } = clusters;
   await using kv = connect(options);
@@ -71,7 +71,7 @@ Deno.test("a client that goes straight to a member looks at its proxy every minu
   assertEquals(error.code, "different_clusters");
 });
 
-Deno.test("a watch of Deno KV outlasts the time in which both stores serve", async () => {
+Deno.test("a Deno KV watch survives a proxy's switch of clusters, and moves once the old cluster stops", async () => {
   await using clusters = await twoClusters();
   const { blue, green, state, options } = clusters;
   using kv = await openKv(options);

@@ -27,13 +27,13 @@ async function outlivedBy(runtime: string, args: readonly string[]): Promise<voi
 }
 
 Deno.test(
-  "a program in Deno outlives its cluster, and ends when its client is closed",
+  "a Deno program survives the death of all nodes, and exits cleanly after closing its client",
   heavy,
   () => outlivedBy(Deno.execPath(), ["run", "--quiet", "--no-prompt", "--allow-net"]),
 );
 
 Deno.test(
-  "[system] a program in Node outlives its cluster, and ends when its client is closed",
+  "[system] a Node program survives the death of all nodes, and exits cleanly after closing its client",
   needs("node"),
   () => outlivedBy("node", []),
 );

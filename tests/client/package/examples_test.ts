@@ -38,7 +38,7 @@ async function run(example: string): Promise<void> {
   await AsyncFunction(...Object.keys(scope), `{${code}\n}`)(...Object.values(scope));
 }
 
-Deno.test("the example of each method runs", heavy, async () => {
+Deno.test("the doc comment example of each client method runs", heavy, async () => {
   for (const { place, text } of EXAMPLES) {
     const namesOtherMember = /"n[23]"/.test(text);
     assertEquals(await outcomeOf(run(text)), namesOtherMember ? "member_not_found" : "ok", place);

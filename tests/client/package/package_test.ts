@@ -7,7 +7,7 @@ function deno(...args: string[]): Promise<string> {
   return runOrThrow(Deno.execPath(), args, { cwd: ROOT });
 }
 
-Deno.test("the client reaches no file but its own and what core says of the interface", async () => {
+Deno.test("the client imports only modules under client/ and core/", async () => {
   const { modules } = JSON.parse(await deno("info", "--json", "client/mod.ts"));
   const names: string[] = modules.map(({ specifier }: { specifier: string }) =>
     specifier.replace(ROOT.href, "")

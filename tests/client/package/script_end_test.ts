@@ -10,7 +10,7 @@ import { slow } from "../../support/needs.ts";
 const LATER = "new Promise((end) => Deno.unrefTimer(setTimeout(end, 1_500)))";
 
 Deno.test(
-  "[system] a script ends by itself, but not while it watches or holds a lock",
+  "[system] a script exits without close(), but not while it watches or holds a lock",
   slow,
   async () => {
     using directory = new TemporaryDirectory();

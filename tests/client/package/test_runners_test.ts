@@ -28,7 +28,7 @@ Deno.test("a socket sends a request although queueMicrotask is replaced", async 
   assertEquals(sent, ['{"id":1,"op":"ping"}']);
 });
 
-Deno.test("an error of another realm keeps its cause, and what that proves", () => {
+Deno.test("a fetch error from another JavaScript realm keeps its cause and is classified as connection refused", () => {
   const refused = 'Object.assign(new Error("ECONNREFUSED"), { syscall: "connect" })';
   for (const cause of [refused, `new AggregateError([${refused}], "ECONNREFUSED")`]) {
     const error = runInNewContext(`new TypeError("fetch failed", { cause: ${cause} })`);

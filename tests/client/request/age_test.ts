@@ -19,7 +19,7 @@ function fakes() {
 }
 
 for (const pause of ["pause", "sleep of its machine"]) {
-  Deno.test(`a client survives a silent leader at its first write after a ${pause}`, async () => {
+  Deno.test(`the first write after a two-hour ${pause} succeeds despite an expired session and a hung leader`, async () => {
     const { cluster, time, options } = fakes();
     let dateMs = 0;
     Object.assign(time, { dateMs: () => dateMs });
@@ -35,7 +35,7 @@ for (const pause of ["pause", "sleep of its machine"]) {
   });
 }
 
-Deno.test("a write that may have been applied stays in the session that later writes leave", async () => {
+Deno.test("a write of unknown outcome is retried in its old session while later writes use a new one", async () => {
   const { cluster, time, options } = fakes();
   await using kv = connect(options);
   cluster.fault = ({ path }) => path.endsWith("/slow") ? "lose_reply" : null;
@@ -60,7 +60,7 @@ Deno.test("a client that keeps writing keeps its session", async () => {
   assertEquals(cluster.sessions.size, 1);
 });
 
-Deno.test("a lease that cannot be renewed names the cause", async () => {
+Deno.test("a lease that cannot be renewed aborts its signal with the cause of the failure", async () => {
   const causes = [[() => failure("unauthenticated"), /token/], [
     () => "refuse" as const,
     /ECONNREFUSED/,
@@ -80,7 +80,7 @@ Deno.test("a lease that cannot be renewed names the cause", async () => {
   }
 });
 
-Deno.test("a call that gives up behind other requests names their failure", async () => {
+Deno.test("a call that times out while queued behind other requests reports their connection error", async () => {
   const { cluster, time, options } = fakes();
   await using kv = connect(options);
   cluster.fault = () => "refuse";
@@ -95,7 +95,7 @@ Deno.test("a call that gives up behind other requests names their failure", asyn
   for (const call of calls) await assertRejects(() => time.run(call()), KvError, "ECONNREFUSED");
 });
 
-Deno.test("a watch that is compacted again and again pauses between its lists", async () => {
+Deno.test("a watch that repeatedly fails as compacted backs off before listing the keys again", async () => {
   const { cluster, time, options } = fakes();
   await using kv = connect({ ...options, random: () => 0.99 });
   cluster.fault = ({ path }) => path === "/v1/watch" ? failure("compacted") : null;
@@ -107,7 +107,7 @@ Deno.test("a watch that is compacted again and again pauses between its lists", 
 });
 
 Deno.test(
-  "retries, and calls that give up, leave nothing in the heap while an outage lasts",
+  "retries and timed-out calls leak no memory during a long outage",
   heavy,
   async () => {
     const program = new URL("./outage_program.ts", import.meta.url).href;

@@ -44,7 +44,7 @@ async function failureOf({ time }: FakeNetwork, request: Promise<unknown>): Prom
 
 for (const size of [1, 3]) {
   test(
-    `a request that needs 8 of its 10 seconds succeeds at ${size} nodes`,
+    `a request that takes 8 s of its 10 s timeout succeeds in a ${size}-node cluster`,
     async (network, kv) => {
       network.set({ responseMs: 8_000 });
       assertEquals(await timeOf(network, kv.put("a", 1)), 8_000);
@@ -58,7 +58,7 @@ for (const size of [1, 3]) {
   );
 }
 
-Deno.test("a slow cluster gets a request at most twice over sockets", async () => {
+Deno.test("a request to a slow cluster is sent at most twice over WebSockets", async () => {
   const network = new FakeNetwork();
   await using kv = network.connect("WebSocket", { timeoutMs: 60_000 });
   await network.time.run(kv.put("first", 0));
@@ -67,29 +67,39 @@ Deno.test("a slow cluster gets a request at most twice over sockets", async () =
   assertEquals(putsOf(network).map(({ node }) => node.id), ["n1", "n1", "n2"]);
 });
 
-test("a node is told the time that the request has left", async (network, kv) => {
-  network.set({ responseMs: 4_000 });
-  await network.time.run(kv.put("a", 1, { timeoutMs: 9_000 }));
-  const [first, second] = putsOf(network).map(({ query }) => parseInt(query.get("timeout")!));
-  assertEquals(first, 8_100);
-  assertAlmostEquals(second!, 5_400, 2);
-});
+test(
+  "each attempt sends the request's remaining time as its timeout parameter",
+  async (network, kv) => {
+    network.set({ responseMs: 4_000 });
+    await network.time.run(kv.put("a", 1, { timeoutMs: 9_000 }));
+    const [first, second] = putsOf(network).map(({ query }) => parseInt(query.get("timeout")!));
+    assertEquals(first, 8_100);
+    assertAlmostEquals(second!, 5_400, 2);
+  },
+);
 
-test("two silent nodes cost a share of the time each", async (network, kv) => {
-  for (const route of network.routes.slice(0, 2)) network.silence(route);
-  assertLess(await timeOf(network, kv.put("a", 1)), 5_600);
-  assertLess(network.openMax, 3);
-  assertLess(await timeOf(network, kv.put("a", 2)), 10);
-}, { size: 5 });
+test(
+  "a write gets past two unresponsive nodes within its timeout, and the next write skips them",
+  async (network, kv) => {
+    for (const route of network.routes.slice(0, 2)) network.silence(route);
+    assertLess(await timeOf(network, kv.put("a", 1)), 5_600);
+    assertLess(network.openMax, 3);
+    assertLess(await timeOf(network, kv.put("a", 2)), 10);
+  },
+  { size: 5 },
+);
 
-test("a third attempt replaces the one at a silent node, not the slow one", async (network, kv) => {
-  network.set({ responseMs: 5_000 });
-  network.routes[0]!.responseMs = Infinity;
-  network.time.after(3_000, () => network.silence(network.routes[0]!));
-  assertLess(await timeOf(network, kv.put("a", 1)), 8_400);
-});
+test(
+  "a third attempt cancels the attempt at an unresponsive node, not the one at a slow node",
+  async (network, kv) => {
+    network.set({ responseMs: 5_000 });
+    network.routes[0]!.responseMs = Infinity;
+    network.time.after(3_000, () => network.silence(network.routes[0]!));
+    assertLess(await timeOf(network, kv.put("a", 1)), 8_400);
+  },
+);
 
-test("a majority is found behind two nodes without a leader", async (network, kv) => {
+test("a write succeeds after trying two nodes that have no leader", async (network, kv) => {
   for (const route of network.routes.slice(0, 2)) route.lacksLeader = true;
   await network.time.pass(1_000);
   assertLess(await timeOf(network, kv.put("a", 1)), 5_600);
@@ -106,48 +116,61 @@ test("a third attempt takes a new connection if no other node can serve", async 
   assertLess(await timeOf(network, kv.put("a", 1, { timeoutMs: Infinity })), 30_000);
 });
 
-test("a retryable failure of one attempt leaves the other open", async (network, kv) => {
-  network.routes[0]!.responseMs = 6_000;
-  network.cluster.fault = ({ node, method }) =>
-    node.id !== "n1" && method === "PUT" ? failure("overloaded") : null;
-  assertEquals(await timeOf(network, kv.put("a", 1)), 6_000);
-  assertLess(2, putsOf(network).length);
-});
+test(
+  "a retryable failure of one attempt does not cancel a concurrent attempt",
+  async (network, kv) => {
+    network.routes[0]!.responseMs = 6_000;
+    network.cluster.fault = ({ node, method }) =>
+      node.id !== "n1" && method === "PUT" ? failure("overloaded") : null;
+    assertEquals(await timeOf(network, kv.put("a", 1)), 6_000);
+    assertLess(2, putsOf(network).length);
+  },
+);
 
-test("a write in a cluster without a leader is certainly not applied", async (network, kv) => {
+test("a write to a leaderless cluster times out with outcome not_applied", async (network, kv) => {
   network.set({ lacksLeader: true });
   await network.time.pass(1_000);
   assertEquals(await failureOf(network, kv.put("a", 1)), "timeout, not_applied");
 });
 
 for (const code of ["quota_exceeded", "session_expired"] as const) {
-  test(`${code} beside an open attempt leaves the outcome unknown`, async (network, kv) => {
-    network.routes[0]!.responseMs = 6_000;
-    network.cluster.fault = ({ node, method }) =>
-      node.id !== "n1" && method === "PUT" ? failure(code) : null;
-    assertEquals(await failureOf(network, kv.put("a", 1)), `${code}, unknown`);
-    assertEquals([network.cluster.applied.length, network.cluster.sessions.size], [1, 1]);
-  });
+  test(
+    `${code} while another attempt is in flight makes the outcome unknown`,
+    async (network, kv) => {
+      network.routes[0]!.responseMs = 6_000;
+      network.cluster.fault = ({ node, method }) =>
+        node.id !== "n1" && method === "PUT" ? failure(code) : null;
+      assertEquals(await failureOf(network, kv.put("a", 1)), `${code}, unknown`);
+      assertEquals([network.cluster.applied.length, network.cluster.sessions.size], [1, 1]);
+    },
+  );
 }
 
-test("an attempt that was replaced keeps the outcome unknown", async (network, kv) => {
-  network.set({ responseMs: Infinity });
-  network.routes[2]!.responseMs = 1;
-  network.time.after(3_400, () => network.routes.slice(0, 2).forEach(network.silence, network));
-  network.time.after(3_000, () => network.forget(network.routes[0]!));
-  network.cluster.fault = ({ node, method }) =>
-    node.id === "n3" && method === "PUT" ? failure("session_expired") : null;
-  assertEquals(await failureOf(network, kv.put("a", 1)), "session_expired, unknown");
-  assertEquals([network.cluster.applied.length, network.cluster.sessions.size], [1, 1]);
-});
+test(
+  "a write's outcome stays unknown after an attempt that may have applied it was cancelled",
+  async (network, kv) => {
+    network.set({ responseMs: Infinity });
+    network.routes[2]!.responseMs = 1;
+    network.time.after(3_400, () => network.routes.slice(0, 2).forEach(network.silence, network));
+    network.time.after(3_000, () => network.forget(network.routes[0]!));
+    network.cluster.fault = ({ node, method }) =>
+      node.id === "n3" && method === "PUT" ? failure("session_expired") : null;
+    assertEquals(await failureOf(network, kv.put("a", 1)), "session_expired, unknown");
+    assertEquals([network.cluster.applied.length, network.cluster.sessions.size], [1, 1]);
+  },
+);
 
-test("a write that has only waited for a connection is not applied", async (network, kv) => {
-  network.silence(network.routes[0]!);
-  assertEquals(await failureOf(network, kv.put("a", 1)), "timeout, unknown");
-  assertEquals(await failureOf(network, kv.put("a", 2)), "timeout, not_applied");
-}, { size: 1 });
+test(
+  "a write that times out while still connecting has outcome not_applied",
+  async (network, kv) => {
+    network.silence(network.routes[0]!);
+    assertEquals(await failureOf(network, kv.put("a", 1)), "timeout, unknown");
+    assertEquals(await failureOf(network, kv.put("a", 2)), "timeout, not_applied");
+  },
+  { size: 1 },
+);
 
-test("an administrative request has one attempt, however slow", async (network, kv) => {
+test("an admin request is sent only once, however slow the response", async (network, kv) => {
   network.set({ responseMs: 8_000 });
   assertEquals(
     await failureOf(network, kv.changeMembers({ remove: ["n2"] })),
@@ -156,7 +179,7 @@ test("an administrative request has one attempt, however slow", async (network, 
   assertEquals(network.cluster.arrivals.length, 1);
 });
 
-test("a lease lasts while each renewal takes most of its time", async (network, kv) => {
+test("a lease stays alive when each renewal takes almost half of its TTL", async (network, kv) => {
   const granted = { revision: 1, lease: "1", ttl: 10 };
   network.cluster.fault = ({ path }) => path.includes("/leases") ? Response.json(granted) : null;
   const { signal } = await network.time.run(kv.lease({ ttl: 10 }));
@@ -165,7 +188,7 @@ test("a lease lasts while each renewal takes most of its time", async (network, 
   assert(!signal.aborted, `${signal.reason}`);
 });
 
-Deno.test("a late response of a store that the client has left does not count", async () => {
+Deno.test("a late response from a store that has since been replaced is discarded", async () => {
   const network = new FakeNetwork(1);
   const { cluster, time } = network;
   await using kv = network.connect("HTTP");

@@ -75,20 +75,24 @@ async function write(seed: number): Promise<{ cluster: FakeCluster; told: Map<st
   return { cluster, told };
 }
 
-Deno.test("in any weather, callers are told the truth about their writes", heavy, async () => {
-  const seen = new Map<string, number>();
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
-    const { cluster, told } = await write(seed);
-    for (const [key, outcome] of told) {
-      const times = cluster.applied.filter((each) => each.key === key).length;
-      const context = `seed ${seed}, ${key}: told ${outcome}, applied ${times} times`;
-      if (outcome === "applied") assertEquals(times, 1, context);
-      if (outcome === "not_applied") assertEquals(times, 0, context);
-      assert(times <= 1, context);
-      seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
+Deno.test(
+  "under random network faults, each write is applied at most once and its reported outcome is true",
+  heavy,
+  async () => {
+    const seen = new Map<string, number>();
+    for (let seed = 1; seed <= SEEDS; seed += 1) {
+      const { cluster, told } = await write(seed);
+      for (const [key, outcome] of told) {
+        const times = cluster.applied.filter((each) => each.key === key).length;
+        const context = `seed ${seed}, ${key}: told ${outcome}, applied ${times} times`;
+        if (outcome === "applied") assertEquals(times, 1, context);
+        if (outcome === "not_applied") assertEquals(times, 0, context);
+        assert(times <= 1, context);
+        seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
+      }
     }
-  }
-  for (const outcome of ["applied", "not_applied", "unknown"]) {
-    assert((seen.get(outcome) ?? 0) > 0, `No write ended ${outcome}: the test is vacuous`);
-  }
-});
+    for (const outcome of ["applied", "not_applied", "unknown"]) {
+      assert((seen.get(outcome) ?? 0) > 0, `No write ended ${outcome}: the test is vacuous`);
+    }
+  },
+);

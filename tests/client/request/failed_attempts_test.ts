@@ -18,7 +18,7 @@ const NO_LEADER: AttemptFailure = {
   outcome: "not_applied",
 };
 
-Deno.test("a timeout names the most telling failure, never the last moment's silence", () => {
+Deno.test("a timeout message names the most informative failure, not a last attempt that was cut short", () => {
   const [long, brief] = [silence(1_500), silence(1)];
   assertEquals(described(["a", long], ["b", long], ["c", brief]), "with no response from a, b");
   assertEquals(described(["a", brief]), "with no response from a");

@@ -44,7 +44,7 @@ const NO_LEADER = FAILURES.no_leader.meaning;
 const writesOf = (cluster: FakeCluster) =>
   cluster.arrivals.filter((arrival) => arrival.method === "PUT");
 
-Deno.test("a dead endpoint is got around at once, by reads and by writes", () =>
+Deno.test("reads and writes fail over at once from an endpoint that refuses connections", () =>
   during({}, async ({ cluster, time, kv }) => {
     cluster.fault = ({ node }) => node.id === "n1" ? "refuse" : null;
     await time.run(kv.put("x", 1));
@@ -53,7 +53,7 @@ Deno.test("a dead endpoint is got around at once, by reads and by writes", () =>
     assertEquals(cluster.arrivals.filter(({ node }) => node.id === "n1").length, 1);
   }));
 
-Deno.test("a node that accepts and says nothing costs a share of the time, not all of it", () =>
+Deno.test("a read fails over from a hanging node well before its timeout", () =>
   during({}, async ({ cluster, time, kv }) => {
     cluster.fault = ({ node }) => node.id === "n1" ? "hang" : null;
     await time.run(kv.get("x"));
@@ -80,7 +80,7 @@ Deno.test("requests that wait for a silent leader go to its successor soon after
     assertEquals(new Set(writesOf(cluster).map((each) => each.idempotencyKey)).size, 2);
   }));
 
-Deno.test("requests wait for a slow leader that is not replaced, and ask the others rarely", () =>
+Deno.test("requests keep waiting for a slow leader that stays leader, and only rarely probe the other nodes", () =>
   during({ timeoutMs: 10_000 }, async (setting) => {
     const { cluster, time, kv } = setting;
     await silenceLeader(setting);
@@ -102,7 +102,7 @@ Deno.test("an administrative request keeps waiting for a leader that was replace
     assertEquals(time.nowMs() - startMs, 5_000);
   }));
 
-Deno.test("one URL is enough while it lives: the others are learnt from it", () =>
+Deno.test("a client given one URL discovers the other nodes and fails over to them", () =>
   during({ endpoints: [N1], discover: true }, async ({ cluster, time, kv }) => {
     await time.run(kv.put("x", 1));
     await time.settle();
@@ -134,7 +134,7 @@ Deno.test("requests go to the leader once it is known, and follow it", () =>
     assertEquals(writesOf(cluster).at(-1)?.node.id, "n2");
   }));
 
-Deno.test("a retried write keeps its number on another endpoint, and is applied once", () =>
+Deno.test("a write retried on another endpoint keeps its idempotency key, and is applied once", () =>
   during({}, async ({ cluster, time, kv }) => {
     let losses = 1;
     cluster.fault = ({ method }) => method === "PUT" && losses-- > 0 ? "lose_reply" : null;
@@ -156,7 +156,7 @@ Deno.test("a session that expired before the first attempt is replaced", () =>
     assertEquals(cluster.applied.length, 2);
   }));
 
-Deno.test("a client leaves a session in which another has used its number", () =>
+Deno.test("a write is retried in a new session after idempotency_key_reused", () =>
   during({}, async ({ cluster, time, kv }) => {
     await time.run(kv.put("x", 1));
     const faults = [failure("idempotency_key_reused")];
@@ -166,7 +166,7 @@ Deno.test("a client leaves a session in which another has used its number", () =
     assertEquals(cluster.applied.length, 2);
   }));
 
-Deno.test("a session that expired after a lost answer leaves the outcome unknown", () =>
+Deno.test("session_expired after an attempt without a response makes a write's outcome unknown", () =>
   during({}, async ({ cluster, time, kv }) => {
     await time.run(kv.put("x", 1));
     cluster.fault = ({ method }) => {
@@ -179,7 +179,7 @@ Deno.test("a session that expired after a lost answer leaves the outcome unknown
     assertEquals(cluster.applied.length, 1);
   }));
 
-Deno.test("when no node was ever reached, a write certainly did not happen", () =>
+Deno.test("a write whose connections are all refused times out with outcome not_applied", () =>
   during({}, async ({ cluster, time, kv }) => {
     cluster.fault = () => "refuse";
     const error = await assertRejects(() => time.run(kv.put("x", 1)), KvError);
@@ -187,7 +187,7 @@ Deno.test("when no node was ever reached, a write certainly did not happen", () 
     assert(error.message.startsWith("Gave up after 5000 ms and "), error.message);
   }));
 
-Deno.test("what a node said last is told, not that there was no time for another answer", () =>
+Deno.test("a timeout error reports the last response from a node, not the later unanswered attempts", () =>
   during({}, async ({ cluster, time, kv }) => {
     const answers = [failure("no_leader")];
     cluster.fault = () => answers.shift() ?? "hang";
@@ -198,7 +198,7 @@ Deno.test("what a node said last is told, not that there was no time for another
     );
   }));
 
-Deno.test("a refused connection is told, not that there was no time for another", () =>
+Deno.test("a timeout error reports a refused connection, not the later unanswered attempts", () =>
   during({}, async ({ cluster, time, kv }) => {
     const faults = ["refuse" as const];
     cluster.fault = () => faults.shift() ?? "hang";
@@ -206,7 +206,7 @@ Deno.test("a refused connection is told, not that there was no time for another"
     assertMatch(message, / attempts, the last at \S+: .*refused/i);
   }));
 
-Deno.test("the deadline holds, whatever the nodes do, and says what may have happened", async () => {
+Deno.test("a write fails by its deadline under each network fault, with outcome not_applied or unknown", async () => {
   const faults = ["hang", "refuse", "lose_request", "lose_reply"] as const;
   for (const fault of faults) {
     await during({ random: pcg32(7) }, async ({ cluster, time, kv }) => {
@@ -218,7 +218,7 @@ Deno.test("the deadline holds, whatever the nodes do, and says what may have hap
   }
 });
 
-Deno.test("no leader until the deadline is certain; a lost leadership is not", async () => {
+Deno.test("a write that times out is not_applied after no_leader, and unknown after leadership_lost", async () => {
   for (const code of ["no_leader", "leadership_lost"] as const) {
     await during({ random: pcg32(7) }, async ({ cluster, time, kv }) => {
       cluster.fault = ({ method }) => method === "PUT" ? failure(code) : null;
@@ -229,7 +229,7 @@ Deno.test("no leader until the deadline is certain; a lost leadership is not", a
   }
 });
 
-Deno.test("what cannot succeed is reported at once, with the server's own code", () =>
+Deno.test("a non-retryable error is thrown after one attempt, with the server's error code", () =>
   during({}, async ({ cluster, time, kv }) => {
     cluster.fault = ({ method }) => method === "PUT" ? failure("value_too_large") : null;
     const error = await assertRejects(() => time.run(kv.put("x", 1)), KvError);
@@ -241,7 +241,7 @@ Deno.test("what cannot succeed is reported at once, with the server's own code",
     assertEquals(writesOf(cluster).length, 1);
   }));
 
-Deno.test("the caller's signal ends a request with its reason, wherever it stands", async () => {
+Deno.test("aborting the signal rejects a request with its reason, during an attempt or a backoff", async () => {
   for (const fault of ["hang", "refuse"] as const) {
     await during({ random: () => 0.9 }, async ({ cluster, time, kv }) => {
       cluster.fault = () => fault;
@@ -254,7 +254,7 @@ Deno.test("the caller's signal ends a request with its reason, wherever it stand
   }
 });
 
-Deno.test("an aborted signal sends nothing", () =>
+Deno.test("a request with an already aborted signal is not sent", () =>
   during({}, async ({ cluster, kv }) => {
     const signal = AbortSignal.abort(new Error("Enough"));
     await assertRejects(() => kv.get("x", { signal }), Error, "Enough");
@@ -262,7 +262,7 @@ Deno.test("an aborted signal sends nothing", () =>
     assertEquals(cluster.arrivals, []);
   }));
 
-Deno.test("closing ends what is under way and refuses what comes later", () =>
+Deno.test("close rejects pending requests and all later ones", () =>
   during({ discover: true }, async ({ cluster, time, kv }) => {
     cluster.fault = ({ path }) => path === "/cluster/status" ? "hang" : null;
     await time.run(kv.get("x"));
@@ -273,7 +273,7 @@ Deno.test("closing ends what is under way and refuses what comes later", () =>
     await assertRejects(() => kv.get("x"), DOMException, "closed");
   }));
 
-Deno.test("more writes than the window holds are all carried out", () =>
+Deno.test("300 concurrent writes, more than the session's window, all succeed in one session", () =>
   during({}, async ({ cluster, time, kv }) => {
     const keys = Array.from({ length: 300 }, (_, index) => `k${index}`);
     await time.run(Promise.all(keys.map((key) => kv.put(key, key))));
@@ -281,7 +281,7 @@ Deno.test("more writes than the window holds are all carried out", () =>
     assertEquals(cluster.sessions.size, 1);
   }));
 
-Deno.test("a web page that gets no response is told about --cors-origin", () =>
+Deno.test("in a browser, the error for a request without a response suggests --cors-origin", () =>
   during({}, async ({ cluster, time, kv }) => {
     cluster.fault = () => "lose_request";
     const message = async () => (await assertRejects(() => time.run(kv.get("x")), KvError)).message;

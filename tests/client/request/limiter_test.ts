@@ -5,7 +5,7 @@ import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const sleep = (time: VirtualTime, ms: number) => new Promise<void>((end) => time.after(ms, end));
 
-Deno.test("a burst that takes longer than the time limit succeeds, in order", async () => {
+Deno.test("queued calls all succeed in order, even if the whole burst takes longer than their timeout", async () => {
   const time = new VirtualTime();
   const limiter = new Limiter({ timers: time, slots: 2 });
   const starts = await time.run(
@@ -19,7 +19,7 @@ Deno.test("a burst that takes longer than the time limit succeeds, in order", as
   assertEquals([starts, limiter.isIdle, time.pending], [[0, 0, 80, 80, 160, 160], true, 0]);
 });
 
-Deno.test("without progress a waiting call fails in its time, or with its signal", async () => {
+Deno.test("a call in a stalled queue rejects at its timeout, or when its signal aborts", async () => {
   const time = new VirtualTime();
   const limiter = new Limiter({ timers: time, slots: 1 });
   const first = limiter.run({ timeoutMs: Infinity }, () => sleep(time, 500));

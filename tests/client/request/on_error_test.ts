@@ -22,7 +22,7 @@ function listener() {
 }
 
 for (const [name, call] of Object.entries(CALLS)) {
-  Deno.test(`a waiting ${name} tells once that its connections are refused`, async () => {
+  Deno.test(`a waiting ${name} reports refused connections to onError once`, async () => {
     const network = new FakeNetwork();
     network.cluster.fault = () => "refuse";
     const { errors, onError } = listener();
@@ -37,7 +37,7 @@ for (const [name, call] of Object.entries(CALLS)) {
   });
 }
 
-Deno.test("a watch tells that a node without TLS may expect http", async () => {
+Deno.test("a watch reports a failed TLS handshake to onError with the hint that the node may expect http", async () => {
   const network = new FakeNetwork(1);
   const cause = new Error("received corrupt message of type InvalidContentType");
   const { errors, onError } = listener();
@@ -49,7 +49,7 @@ Deno.test("a watch tells that a node without TLS may expect http", async () => {
   await network.time.run(kv.close());
 });
 
-Deno.test("a mirror tells its cause although each request is too short to", async () => {
+Deno.test("a mirror reports refused connections to onError even with a short request timeout", async () => {
   const network = new FakeNetwork();
   network.cluster.fault = () => "refuse";
   const { errors, onError } = listener();
@@ -61,7 +61,7 @@ Deno.test("a mirror tells its cause although each request is too short to", asyn
 });
 
 for (const transport of TRANSPORTS) {
-  Deno.test(`a request that waits at a node tells that it has no leader (${transport})`, async () => {
+  Deno.test(`a request waiting at a leaderless node reports no_leader to onError (${transport})`, async () => {
     const network = new FakeNetwork();
     network.set({ lacksLeader: true });
     const { errors, onError } = listener();
@@ -73,7 +73,7 @@ for (const transport of TRANSPORTS) {
   });
 }
 
-Deno.test("a short failover is quiet, a second outage is told, and a callback may throw", async () => {
+Deno.test("onError is not called for a short failover, is called once per long outage, and may throw", async () => {
   const network = new FakeNetwork();
   const { time, cluster } = network;
   let calls = 0;
@@ -91,7 +91,7 @@ Deno.test("a short failover is quiet, a second outage is told, and a callback ma
   }
 });
 
-Deno.test("a lease tells once that its renewals are refused", async () => {
+Deno.test("a lease reports rejected renewals to onError once", async () => {
   const network = new FakeNetwork();
   const lease = { lease: "1", ttl: 9, grantedTtl: 9, keys: [], revision: 1 };
   network.cluster.fault = () => Response.json(lease);
@@ -104,7 +104,7 @@ Deno.test("a lease tells once that its renewals are refused", async () => {
   await network.time.run(kv.close());
 });
 
-Deno.test("without onError, a lasting failure is printed once, and an outage never", () => {
+Deno.test("without onError, a permanent error is logged once and a timeout is not logged", () => {
   const { report } = reporterOf(new VirtualTime());
   const { warn } = console;
   const lines: string[] = [];

@@ -76,14 +76,14 @@ const TABLE: readonly (readonly [AttemptFailure, Decided, Decided, Decided])[] =
   [page(502), "retry", "retry", "retry"],
 ];
 
-Deno.test("every failure that may be retried, or leaves a doubt, has a row of its own", () => {
+Deno.test("the test's retry table lists every error code that is retryable or has an unknown outcome", () => {
   const marked = CODES.filter((code) =>
     FAILURES[code].retryable || FAILURES[code].outcome === "unknown"
   );
   assertEquals([...marked, "session_expired"].toSorted(), Object.keys(SPECIAL).toSorted());
 });
 
-Deno.test("what follows a failure depends on its kind, on the request and on earlier attempts", () => {
+Deno.test("decideRetry decides by the kind of failure, the kind of request and earlier attempts", () => {
   for (const [failure, read, firstWrite, laterWrite] of TABLE) {
     const name = JSON.stringify(failure);
     assertEquals(decide(failure, { request: "read" }).kind, read, `read: ${name}`);
@@ -92,7 +92,7 @@ Deno.test("what follows a failure depends on its kind, on the request and on ear
   }
 });
 
-Deno.test("an order is repeated only while it certainly had no effect", () => {
+Deno.test("an admin request is retried only if it certainly had no effect", () => {
   for (const failure of [lost, page(502), answered("timeout"), answered("leadership_lost")]) {
     assertEquals(decide(failure, { request: "admin" }).kind, "unknown", JSON.stringify(failure));
   }
@@ -103,7 +103,7 @@ Deno.test("an order is repeated only while it certainly had no effect", () => {
   assertEquals(final.kind, "give_up");
 });
 
-Deno.test("a change is repeated like a read, and its outcome told like a write's", () => {
+Deno.test("an idempotent write is retried like a read, but can end with an unknown outcome like a write", () => {
   assertEquals(decide(lost, { request: "idempotent_write" }).kind, "retry");
   const late = decide(lost, { request: "idempotent_write", elapsedMs: 990 });
   assertEquals(late, { kind: "timeout", outcome: "unknown" });
@@ -112,7 +112,7 @@ Deno.test("a change is repeated like a read, and its outcome told like a write's
   assertEquals(decide(gone, { request: "idempotent_write", mayBeApplied: true }).kind, "unknown");
 });
 
-Deno.test("at the deadline a write is unknown if any attempt may have reached a server", () => {
+Deno.test("a timed-out write has an unknown outcome if any attempt may have reached a server", () => {
   const UNKNOWN_ALONE = new Set(["lost", "leadership_lost", "timeout", "502"]);
   for (const [failure, , firstWrite] of TABLE) {
     if (firstWrite !== "retry" && firstWrite !== "retry_in_new_session") continue;
@@ -135,7 +135,7 @@ Deno.test("at the deadline a write is unknown if any attempt may have reached a 
   }
 });
 
-Deno.test("a change with a certain outcome risks no retry that has too little time", () => {
+Deno.test("a write that is certainly not applied is not retried just before its deadline", () => {
   for (const request of ["write", "idempotent_write", "admin"] as const) {
     assertEquals(decide(refused, { request, elapsedMs: 880 }).kind, "retry");
     const late = decide(refused, { request, elapsedMs: 900 });
@@ -145,14 +145,14 @@ Deno.test("a change with a certain outcome risks no retry that has too little ti
   assertEquals(decide(refused, { mayBeApplied: true, elapsedMs: 980 }).kind, "retry");
 });
 
-Deno.test("waits grow to a bound, and chance spreads each over its whole range", () => {
+Deno.test("backoffMs grows exponentially up to one second, with full jitter", () => {
   assertEquals(backoffMs(1, 0), 0);
   assertEquals(backoffMs(1, 1), 25);
   assertEquals(backoffMs(4, 0.5), 100);
   assertEquals(backoffMs(1_000, 1), 1_000);
 });
 
-Deno.test("an attempt is alone for a second at least, and never for all of a long time", () => {
+Deno.test("hedgeDelayMsOf is at least one second, and is capped for long or infinite timeouts", () => {
   assertEquals([400, 2_000, 9_000, 3_600_000, Infinity].map(hedgeDelayMsOf), [
     1_000,
     1_000,

@@ -11,7 +11,7 @@ import { VirtualTime } from "../../support/client/virtual_time.ts";
 const failed = (code: "timeout" | "compacted" | "invalid_key") =>
   new KvError(code, { code, retryable: code === "timeout", outcome: "not_applied" });
 
-Deno.test("no time is too long for a timer: what runtimes take for none at all", () => {
+Deno.test("systemTimers splits delays above setTimeout's 32-bit limit, and sets no timer for Infinity", () => {
   const delays: (number | undefined)[] = [];
   const original = globalThis.setTimeout;
   globalThis.setTimeout = ((ring: () => void, delayMs?: number) => {
@@ -28,7 +28,7 @@ Deno.test("no time is too long for a timer: what runtimes take for none at all",
   }
 });
 
-Deno.test("an update that is overtaken again and again ends with the client's own time", async () => {
+Deno.test("an update that always conflicts fails with precondition_failed within the client's timeout", async () => {
   const time = new VirtualTime();
   const message = { code: "precondition_failed", message: "", retryable: false };
   await using kv = connect({
@@ -54,7 +54,7 @@ Deno.test("an update that is overtaken again and again ends with the client's ow
   assert(time.nowMs() <= 100, `${time.nowMs()} ms`);
 });
 
-Deno.test("an end of a lease whose answer was lost is unknown", async () => {
+Deno.test("lease.revoke() without a response times out with an unknown outcome", async () => {
   await using kv = connect({
     endpoints: ["http://n1.test"],
     discover: false,
@@ -68,7 +68,7 @@ Deno.test("an end of a lease whose answer was lost is unknown", async () => {
   assertEquals([error.code, error.outcome], ["timeout", "unknown"]);
 });
 
-Deno.test("a watch asks again for a state that could not be had, or was compacted under way", async () => {
+Deno.test("a watch retries its initial listing after a timeout or a compaction, but not after invalid_key", async () => {
   const answers = [failed("timeout"), failed("compacted"), { revision: 7, entries: [] }];
   const parts = {
     open: () => {
@@ -91,7 +91,7 @@ Deno.test("a watch asks again for a state that could not be had, or was compacte
   await assertRejects(() => follow(parts, { initial: true }).next(), KvError, "invalid_key");
 });
 
-Deno.test("a watch ends with its signal, whatever the body of its answer does", async () => {
+Deno.test("aborting a watch's signal rejects next() and cancels a response body that never ends", async () => {
   let isCanceled = false;
   await using kv = connect({
     endpoints: ["http://n1.test"],
@@ -106,7 +106,7 @@ Deno.test("a watch ends with its signal, whatever the body of its answer does", 
   assertEquals(isCanceled, true);
 });
 
-Deno.test("whoever gives up a lock is told soon, even if the claim cannot be withdrawn", async () => {
+Deno.test("a lock attempt that times out rejects promptly, even if revoking its lease hangs", async () => {
   const time = new VirtualTime();
   const closed = new AbortController().signal;
   const written = { modRevision: 2, version: 1 };
@@ -167,7 +167,7 @@ function hurried(fetch: (url: string) => Promise<Response>) {
   });
 }
 
-Deno.test("a timeout keeps the reason of a node, although a later attempt has none", async () => {
+Deno.test("a timeout error includes a node's earlier error, even if later attempts only timed out", async () => {
   const codes = ["members_outdated"];
   await using kv = hurried((url) => {
     const code = url.includes("/v1/kv") && codes.shift() || "timeout";
@@ -176,7 +176,7 @@ Deno.test("a timeout keeps the reason of a node, although a later attempt has no
   await assertRejects(() => kv.get("a", { timeoutMs: 9_000 }), KvError, "members_outdated");
 });
 
-Deno.test("an administrative request that ends in doubt keeps the reason of a node", async () => {
+Deno.test("an admin request with an unknown outcome includes a node's earlier error in its message", async () => {
   const late = { code: "timeout", message: "Late.", retryable: true, outcome: "unknown" };
   const outdated = { ...late, code: "members_outdated", message: "Old.", outcome: "not_applied" };
   const endings = [() => json({ error: late }, 504), () => Promise.reject(new TypeError("reset"))];
@@ -191,7 +191,7 @@ Deno.test("an administrative request that ends in doubt keeps the reason of a no
   }
 });
 
-Deno.test("the only attempt of an administrative request has all its time", async () => {
+Deno.test("an admin request's single attempt gets nearly the whole timeout", async () => {
   const timeouts: (string | null)[] = [];
   await using kv = hurried((url) => {
     if (url.includes("/roles")) timeouts.push(new URL(url).searchParams.get("timeout"));

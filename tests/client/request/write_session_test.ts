@@ -20,7 +20,7 @@ function fill(session: WriteSession, scope: RequestScope): Promise<SessionSequen
   return Promise.all(Array.from({ length: SESSION_WINDOW }, () => take(session, scope)));
 }
 
-Deno.test("writes under way share one session and number themselves from 1", async () => {
+Deno.test("concurrent writes share one session and get sequence numbers from 1", async () => {
   const time = new VirtualTime();
   const scope = new RequestScope(time, 1_000, []);
   const session = new WriteSession();
@@ -37,7 +37,7 @@ Deno.test("writes under way share one session and number themselves from 1", asy
   assertEquals(opened, 1);
 });
 
-Deno.test("if the one who opens the session fails, the next one opens it", async () => {
+Deno.test("if one write fails to open the session, the next write opens it", async () => {
   const time = new VirtualTime();
   const session = new WriteSession();
   const scope = new RequestScope(time, 1_000, []);
@@ -51,7 +51,7 @@ Deno.test("if the one who opens the session fails, the next one opens it", async
   assertEquals((await second)?.idempotencyKey, "s1/1");
 });
 
-Deno.test("no number is used that is 64 or more beyond one still unanswered", async () => {
+Deno.test("a write waits while its sequence number would be 64 or more ahead of an unanswered one", async () => {
   const time = new VirtualTime();
   const scope = new RequestScope(time, 1_000, []);
   const session = new WriteSession();
@@ -68,7 +68,7 @@ Deno.test("no number is used that is 64 or more beyond one still unanswered", as
   assertEquals(keys, ["s1/65", "s1/66"]);
 });
 
-Deno.test("who gives up while waiting leaves the place to the next", async () => {
+Deno.test("a write aborted while waiting for a sequence number leaves it to the next write", async () => {
   const time = new VirtualTime();
   const patient = new RequestScope(time, 1_000, []);
   const session = new WriteSession();
@@ -83,7 +83,7 @@ Deno.test("who gives up while waiting leaves the place to the next", async () =>
   assertEquals((await next).idempotencyKey, "s1/65");
 });
 
-Deno.test("a turn that comes in the moment of giving up is not lost", async () => {
+Deno.test("a sequence number granted just as its write is aborted is released", async () => {
   const time = new VirtualTime();
   const patient = new RequestScope(time, 1_000, []);
   const session = new WriteSession();
@@ -99,7 +99,7 @@ Deno.test("a turn that comes in the moment of giving up is not lost", async () =
   assertEquals(full.at(-1)?.idempotencyKey, "s1/129", "65 was granted, and is given back");
 });
 
-Deno.test("a wait in vain ends with the time", async () => {
+Deno.test("take returns null if no sequence number becomes free before the timeout", async () => {
   const time = new VirtualTime();
   const session = new WriteSession();
   await fill(session, new RequestScope(time, 1_000, []));
@@ -108,7 +108,7 @@ Deno.test("a wait in vain ends with the time", async () => {
   assertEquals(time.nowMs(), 500);
 });
 
-Deno.test("a forgotten session sends everyone who waits to the new one", async () => {
+Deno.test("forgetting a session moves its waiting writes to a new session", async () => {
   const time = new VirtualTime();
   const scope = new RequestScope(time, 1_000, []);
   const session = new WriteSession();
@@ -120,7 +120,7 @@ Deno.test("a forgotten session sends everyone who waits to the new one", async (
   assertEquals((await take(session, scope)).idempotencyKey, "s2/2", "the newer one stays");
 });
 
-Deno.test("long writes wait until there is room for them, in their order, and the longest go alone", async () => {
+Deno.test("large writes wait in order for the session's size budget, and an oversized one runs alone", async () => {
   const time = new VirtualTime();
   const scope = new RequestScope(time, 1_000, []);
   const session = new WriteSession();
@@ -144,7 +144,7 @@ Deno.test("long writes wait until there is room for them, in their order, and th
   assertEquals(started.slice(2), ["more than all", "small"]);
 });
 
-Deno.test("who gives up while a long write waits leaves its room to the next", async () => {
+Deno.test("aborting a waiting large write unblocks the write behind it", async () => {
   const time = new VirtualTime();
   const session = new WriteSession();
   const [patient, impatient] = [new AbortController(), new AbortController()];

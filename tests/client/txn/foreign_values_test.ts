@@ -7,7 +7,7 @@ import { RaftKV } from "@raftkv/embed";
 
 const PATIENT = { timeoutMs: 60_000 };
 
-Deno.test("bytes of another realm are stored and compared as bytes", async () => {
+Deno.test("a Uint8Array from another JavaScript realm is stored and compared as bytes", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const bytes: Uint8Array = runInNewContext("new Uint8Array([0, 104, 255]).subarray(1)");
   await kv.put("a", bytes);
@@ -15,7 +15,7 @@ Deno.test("bytes of another realm are stored and compared as bytes", async () =>
   for (const key of ["a", "b"]) assertEquals((await kv.get(key))?.bytes, Uint8Array.of(104, 255));
 });
 
-Deno.test("a value that JSON would store as {} is refused, of whatever realm", async () => {
+Deno.test("put rejects a Map, Set, Blob or other value that JSON turns into {}, even from another realm", async () => {
   await using kv = await RaftKV.open(PATIENT);
   const foreign = runInNewContext("[new Map([[1, 2]]), new Set([1]), new ArrayBuffer(1)]");
   for (const part of [...foreign, new Blob(["hi"]), new File(["hi"], "a"), new WeakMap()]) {

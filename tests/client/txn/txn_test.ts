@@ -12,7 +12,7 @@ function recording() {
   return { sent, txn };
 }
 
-Deno.test("a transaction in the making is a value: what is added makes another one", async () => {
+Deno.test("the Txn builder is immutable: then() and else() leave the original unchanged", async () => {
   const { sent, txn } = recording();
   const guarded = txn.if(when("a").isMissing());
   await guarded.then(put("a", 1)).commit();
@@ -21,7 +21,7 @@ Deno.test("a transaction in the making is a value: what is added makes another o
   assertEquals(sent.map(({ failure }) => failure.length), [0, 1]);
 });
 
-Deno.test("what is added to a branch leaves nothing out, and results come in its order", async () => {
+Deno.test("repeated then() and else() calls append operations to their branch", async () => {
   const { sent, txn } = recording();
   const result = await txn.then(put("a", 1)).then(put("b", 2), put("c", 3))
     .else(get("a")).else(get("b")).commit();
@@ -30,7 +30,7 @@ Deno.test("what is added to a branch leaves nothing out, and results come in its
   assertEquals(result.results.length, 3);
 });
 
-Deno.test("plain JavaScript that awaits a transaction carries it out", async () => {
+Deno.test("awaiting a Txn without calling commit() commits it", async () => {
   const { sent, txn } = recording();
   const result = await (txn.then(put("a", 1)) as unknown as PromiseLike<{ revision: number }>);
   assertEquals([result.revision, sent.length], [2, 1]);

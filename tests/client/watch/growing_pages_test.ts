@@ -42,7 +42,7 @@ function recordLimits({ kv }: VirtualProgram): (number | undefined)[] {
   return limits;
 }
 
-Deno.test("pages grow after the first, unless the program has chosen a size", () =>
+Deno.test("list grows its page size after the first page, unless the caller set a size", () =>
   withStore(async (store) => {
     const keys = await fill(store, [100, 100, 100]);
     const program = store.program();
@@ -59,7 +59,7 @@ Deno.test("pages grow after the first, unless the program has chosen a size", ()
     }
   }));
 
-Deno.test("the timeout of the client or the list decides whether a link is slow", () =>
+Deno.test("list grows its pages only if the link is fast relative to the client's or the call's timeout", () =>
   withStore(async (store) => {
     await fill(store, [100, 100]);
     const program = store.program({ timeoutMs: 1_000 });
@@ -74,7 +74,7 @@ Deno.test("the timeout of the client or the list decides whether a link is slow"
     assertEquals(limits.splice(0), [undefined, undefined]);
   }));
 
-Deno.test("a list fails in an outage, after one large page and one small one", () =>
+Deno.test("in an outage, list times out after trying one large page and one small page", () =>
   withStore(async (store) => {
     await fill(store, [100, 100]);
     const program = store.program();
@@ -88,7 +88,7 @@ Deno.test("a list fails in an outage, after one large page and one small one", (
 
 for (const transport of TRANSPORTS) {
   Deno.test(
-    `${transport}: pages stay small on a slow link, even after small values`,
+    `${transport}: list keeps its pages small on a slow link, even if the first values are small`,
     heavy,
     () =>
       withStore(async (store) => {
@@ -102,7 +102,7 @@ for (const transport of TRANSPORTS) {
   );
 
   Deno.test(
-    `${transport}: a list outlasts a link that turns slow as the values turn large`,
+    `${transport}: list completes if the link slows down just as the values get large`,
     heavy,
     () =>
       withStore(async (store) => {
@@ -119,7 +119,7 @@ for (const transport of TRANSPORTS) {
   );
 
   Deno.test(
-    `${transport}: a list outlasts a link that turns slow after its pages have grown`,
+    `${transport}: list completes if the link slows down after its pages have grown`,
     heavy,
     () =>
       withStore(async (store) => {
@@ -153,7 +153,7 @@ function reportingParts(socket: VirtualWebSocket): SocketLike {
 }
 
 Deno.test(
-  "a small page waits for the rest of a large one that has timed out",
+  "list completes when a small page queues behind the response to a timed-out large page",
   heavy,
   () =>
     withStore(async (store) => {
@@ -176,16 +176,20 @@ Deno.test(
     }),
 );
 
-Deno.test("pages double until they are full", heavy, () =>
-  withStore(async (store) => {
-    const keys = await fill(store, Array(26).fill(100));
-    const program = store.program();
-    const limits = recordLimits(program);
-    assertEquals(await keysOf(program.kv), keys);
-    assertEquals(limits, [undefined, 200, 400, 800, 1_000, 1_000]);
-  }));
+Deno.test(
+  "list doubles its page size up to 1,000 entries",
+  heavy,
+  () =>
+    withStore(async (store) => {
+      const keys = await fill(store, Array(26).fill(100));
+      const program = store.program();
+      const limits = recordLimits(program);
+      assertEquals(await keysOf(program.kv), keys);
+      assertEquals(limits, [undefined, 200, 400, 800, 1_000, 1_000]);
+    }),
+);
 
-Deno.test("after a large page has timed out, small ones go on at its revision", () =>
+Deno.test("after a large page times out, list continues with small pages at the same revision", () =>
   withStore(async (store) => {
     const keys = await fill(store, [100, 100, 100, 100]);
     const program = store.program();

@@ -22,7 +22,7 @@ function captureWarnings(): string[] & Disposable {
 }
 
 for (const [name, open] of Object.entries(CALLS)) {
-  Deno.test(`a ${name} that times out names the cause, and leaves nothing`, () =>
+  Deno.test(`a ${name} that times out while opening reports the cause, and leaves no requests or timers`, () =>
     withStore(async (store) => {
       store.stop();
       const { kv, requests, timers } = store.program();
@@ -37,7 +37,7 @@ for (const [name, open] of Object.entries(CALLS)) {
     }));
 
   Deno.test(
-    `a ${name} leaves a silent node within its timeoutMs`,
+    `opening a ${name} fails over from an unresponsive node within its timeoutMs`,
     heavy,
     () =>
       withStore(async (store) => {
@@ -53,7 +53,7 @@ for (const [name, open] of Object.entries(CALLS)) {
   );
 
   for (const transport of TRANSPORTS) {
-    Deno.test(`a ${name} that times out without a leader says so (${transport})`, async () => {
+    Deno.test(`a ${name} that times out on a leaderless cluster mentions the leader in its error (${transport})`, async () => {
       const network = new FakeNetwork();
       network.set({ lacksLeader: true });
       const kv = network.connect(transport);
@@ -64,7 +64,7 @@ for (const [name, open] of Object.entries(CALLS)) {
     });
   }
 
-  Deno.test(`a ${name} that waits warns once after the timeout, without onError`, async () => {
+  Deno.test(`without onError, a ${name} that is still opening after the client's timeout logs one warning`, async () => {
     const network = new FakeNetwork();
     network.cluster.fault = () => "refuse";
     using warnings = captureWarnings();
@@ -80,7 +80,7 @@ for (const [name, open] of Object.entries(CALLS)) {
     for (const kv of clients) await network.time.run(kv.close());
   });
 
-  Deno.test(`a ${name} outlives its timeoutMs, and reports a signal's timeout`, () =>
+  Deno.test(`timeoutMs does not close an open ${name}, and a signal that times out is reported to onError`, () =>
     withStore(async (store) => {
       const { kv, errors } = store.program();
       const limit = new AbortController();
@@ -93,7 +93,7 @@ for (const [name, open] of Object.entries(CALLS)) {
 }
 
 Deno.test(
-  "a registration that times out revokes a key whose write got no response",
+  "a register call that times out deletes a key whose put got no response",
   () =>
     withStore(async (store) => {
       const program = store.program();
@@ -110,7 +110,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a registration that times out at a foreign key says so", () =>
+Deno.test("a register call that times out on another client's key says so, and leaves no lease", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     await kv.put("a", "foreign");

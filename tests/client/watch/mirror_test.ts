@@ -29,7 +29,7 @@ function valuesOf<T>(mirror: Mirror<T>): Record<string, T> {
   return Object.fromEntries(mirror.state);
 }
 
-Deno.test("an embedded node has a mirror, with names in the order of the store", async () => {
+Deno.test("a mirror of an embedded store has immutable states, with keys in the store's order", async () => {
   await using kv = await RaftKV.open({ timeoutMs: 60_000 });
   await kv.put("shop/\u{1F600}", 1);
   await kv.put("shopping", 2);
@@ -45,7 +45,7 @@ Deno.test("an embedded node has a mirror, with names in the order of the store",
   assertEquals([[...first.keys()], first.entry("a")], [["big", "\u{1F600}"], undefined]);
 });
 
-Deno.test("a mirror shows no half of a transaction", () =>
+Deno.test("a mirror never exposes a partly applied transaction", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     // The pause lets readers run between the events of a revision.
@@ -61,7 +61,7 @@ Deno.test("a mirror shows no half of a transaction", () =>
     assertEquals(await states, [[], [1, 1], [2, 2]]);
   }));
 
-Deno.test("a mirror changes from the watch alone, and is read without a request", () =>
+Deno.test("a mirror is updated only by its watch, and reading it sends no request", () =>
   withStore(async (store) => {
     const program = store.program();
     const mirror = await program.kv.mirror("db/");
@@ -78,7 +78,7 @@ Deno.test("a mirror changes from the watch alone, and is read without a request"
     assertEquals(mirror.get("a"), 1);
   }));
 
-Deno.test("a slow reader skips to the newest state, and nothing else wakes it", () =>
+Deno.test("states() skips to the newest state for a slow reader, and does not yield for unrelated writes", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     const mirror = await kv.mirror("db/");
@@ -94,7 +94,7 @@ Deno.test("a slow reader skips to the newest state, and nothing else wakes it", 
     assertEquals((await next).done, true);
   }));
 
-Deno.test("only the first read of a state visits the unchanged entries", () =>
+Deno.test("mirror.state is built lazily: unchanged entries are visited only on its first read", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     await kv.put("db/quiet", 0);
@@ -108,7 +108,7 @@ Deno.test("only the first read of a state visits the unchanged entries", () =>
     assertEquals(visits, 1);
   }));
 
-Deno.test("a mirror keeps its state through an outage, and tells its age", () =>
+Deno.test("a mirror keeps its state through an outage while ageMs grows", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     await kv.put("db/a", 1);
@@ -125,7 +125,7 @@ Deno.test("a mirror keeps its state through an outage, and tells its age", () =>
     assertLess(mirror.ageMs, 1_000);
   }));
 
-Deno.test("mirror waits for a store that is late, unless it is ended", () =>
+Deno.test("mirror() waits for a store that is down, unless it is aborted or the client closes", () =>
   withStore(async (store) => {
     await store.program().kv.put("db/a", 1);
     store.stop();
@@ -146,7 +146,7 @@ Deno.test("mirror waits for a store that is late, unless it is ended", () =>
     assertEquals(valuesOf(await loading), { a: 1 });
   }));
 
-Deno.test("a mirror follows a compaction, a restore and an empty store", () =>
+Deno.test("a mirror resynchronizes after a compaction, a restore and a replacement by an empty store", () =>
   withStore(async (store) => {
     const program = store.program();
     const { kv } = store.program();
@@ -170,7 +170,7 @@ Deno.test("a mirror follows a compaction, a restore and an empty store", () =>
     await store.until(() => mirror.get("anew") === 3);
   }));
 
-Deno.test("a refusal rejects the call, and is later reported and outlasted", () =>
+Deno.test("permission_denied rejects mirror(), but an open mirror reports it and recovers", () =>
   withStore(async (store) => {
     const program = store.program();
     const mirror = await program.kv.mirror("db/");
@@ -189,7 +189,7 @@ Deno.test("a refusal rejects the call, and is later reported and outlasted", () 
     await store.until(() => mirror.get("a") === 1);
   }));
 
-Deno.test("closing, the signal and closing the client each end a mirror", () =>
+Deno.test("close(), aborting the signal and closing the client each stop a mirror", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     for (const end of ["close", "signal", "client"]) {
@@ -208,7 +208,7 @@ Deno.test("closing, the signal and closing the client each end a mirror", () =>
     }
   }));
 
-Deno.test("the mirror of a collection has the output of its schema", () =>
+Deno.test("a collection's mirror holds the values as transformed by its schema", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     await kv.put("ports/api", "80");
@@ -217,7 +217,7 @@ Deno.test("the mirror of a collection has the output of its schema", () =>
     assertEquals([mirror.get("api"), mirror.state.entry("api")?.raw.json], [80, '"80"']);
   }));
 
-Deno.test("an invalid value holds all changes back until it is mended", () =>
+Deno.test("a value that fails the schema blocks all mirror updates until it is fixed or deleted", () =>
   withStore(async (store) => {
     const { kv, errors } = store.program();
     const ports = kv.collection("ports/", z.int());
@@ -240,7 +240,7 @@ Deno.test("an invalid value holds all changes back until it is mended", () =>
     assert(errors[0] instanceof SchemaError);
   }));
 
-Deno.test("keys that come and go behind an invalid value leave no change", () =>
+Deno.test("keys created and deleted while an invalid value blocks a mirror produce no new state", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     const mirror = await kv.collection("ports/", z.int()).mirror();
@@ -265,7 +265,7 @@ Deno.test("with onInvalid, a mirror treats an invalid value as missing", () =>
     assertEquals([valuesOf(mirror), reported], [{ a: 1 }, ["a", "b"]]);
   }));
 
-Deno.test("onInvalid may close the mirror, which then changes no more", () =>
+Deno.test("onInvalid can close the mirror, which then applies no more changes", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     let isClosed = false;
@@ -277,7 +277,7 @@ Deno.test("onInvalid may close the mirror, which then changes no more", () =>
     assertEquals(valuesOf(mirror), {});
   }));
 
-Deno.test("the signal ends the wait for a validator", () =>
+Deno.test("aborting the signal rejects mirror() while a schema validator hangs", () =>
   withStore(async (store) => {
     const { kv } = store.program();
     await kv.put("ports/a", 1);
@@ -289,7 +289,7 @@ Deno.test("the signal ends the wait for a validator", () =>
 
 for (const transport of ["HTTP", "WebSocket"] as const) {
   Deno.test(
-    `a node without a leader does not confirm a mirror (${transport})`,
+    `a mirror's ageMs keeps growing while its node has no leader (${transport})`,
     heavy,
     () =>
       withStore(async (store) => {
@@ -307,7 +307,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
 }
 
 for (const slowPart of ["copy", "reader"]) {
-  Deno.test(`queued changes let timers run after each slow ${slowPart}`, async () => {
+  Deno.test(`a mirror with a backlog of changes yields to timers after each slow ${slowPart} step`, async () => {
     await using store = await RaftKV.open({ timeoutMs: 60_000 });
     await store.put("db/quiet", 0);
     // Only the slow part takes time, and only a timer ends a stall.
@@ -341,7 +341,7 @@ for (const slowPart of ["copy", "reader"]) {
 }
 
 Deno.test(
-  "a validator that throws makes a value invalid, in a running mirror only",
+  "an exception in a validator marks the value invalid in an open mirror, but rejects mirror()",
   () =>
     withStore(async (store) => {
       const { kv, errors, requests } = store.program();
@@ -369,7 +369,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a mirror recovers when an invalid key is gone after a reset", () =>
+Deno.test("a mirror blocked by an invalid value recovers after a restore removes that key", () =>
   withStore(async (store) => {
     const { kv, errors } = store.program();
     await kv.put("ports/a", 1);

@@ -16,7 +16,7 @@ Deno.test("a loop over a watch ends when its client is closed, and nothing is th
   assertEquals([await listening, (await unheard.next()).done], ["ended", true]);
 });
 
-Deno.test("a watch that nobody listens to any more ends, even while it waits", async () => {
+Deno.test("return() ends a watch even while next() is pending", async () => {
   await using kv = await RaftKV.open();
   const watch = kv.watch({ prefix: "a/" });
   const next = watch.next();
@@ -28,7 +28,7 @@ const anything: StandardSchema<unknown, unknown> = {
   "~standard": { version: 1, vendor: "tests", validate: (value) => ({ value }) },
 };
 
-Deno.test("a collection's watch begins when it is asked for, and goes on behind its own events", async () => {
+Deno.test("a collection's watch starts when it is called, and can resume after one of its events", async () => {
   await using kv = await RaftKV.open();
   const things = kv.collection("things/", anything);
   const events = things.watch();
@@ -62,7 +62,7 @@ function telling(connections: readonly { readonly cluster: string; readonly line
   return { asked, fetch };
 }
 
-Deno.test("a watch begins anew where its store was replaced by another, say from a backup", async () => {
+Deno.test("a watch emits reset when the cluster id changes, as after a restore from a backup", async () => {
   const time = new VirtualTime();
   const bookmark = (revision: number) => ({ type: "bookmark" as const, revision });
   const { asked, fetch } = telling([
@@ -90,7 +90,7 @@ Deno.test("a watch begins anew where its store was replaced by another, say from
   await events.return();
 });
 
-Deno.test("a write waits until the watch that was asked for before it has begun", async () => {
+Deno.test("a write waits until the client's earlier watch() call has been established", async () => {
   const time = new VirtualTime();
   const cluster = new FakeCluster();
   const order: string[] = [];
@@ -114,13 +114,13 @@ Deno.test("a write waits until the watch that was asked for before it has begun"
   await time.run(kv.close());
 });
 
-Deno.test("a place that is named twice is none", async () => {
+Deno.test("a watch with both after and revision rejects with a TypeError", async () => {
   await using kv = await RaftKV.open();
   const events = kv.watch({ after: { revision: 1 }, revision: 2 });
   await assertRejects(() => events.next(), TypeError);
 });
 
-Deno.test("what a client writes before a slow node has taken its watch is told all the same", async () => {
+Deno.test("a watch that a slow node accepts late is reopened from the client's own earlier write", async () => {
   const time = new VirtualTime();
   const cluster = new FakeCluster();
   const asked: number[] = [];
@@ -171,7 +171,7 @@ function idleNodes(time: VirtualTime, linesOf: (hostname: string) => readonly st
 
 const DELETED = '{"type":"events","revision":6,"events":[{"type":"delete","key":"a"}]}';
 
-Deno.test("a watch leaves a node that sends bookmarks alone and does not say whether it has a leader", async () => {
+Deno.test("a watch moves off a node that sends only bookmarks without a leaderId", async () => {
   const time = new VirtualTime();
   const bookmarks = Array.from({ length: 9 }, () => '{"type":"bookmark","revision":5}');
   const { kv, asked } = idleNodes(time, (node) => node === "n3.test" ? [DELETED] : bookmarks);
@@ -182,7 +182,7 @@ Deno.test("a watch leaves a node that sends bookmarks alone and does not say whe
   await time.run(kv.close());
 });
 
-Deno.test("an idle watch stays at a node that follows a leader until the node ends it", async () => {
+Deno.test("an idle watch stays on a node whose bookmarks name a leader until the node closes the stream", async () => {
   const time = new VirtualTime();
   const bookmark = '{"type":"bookmark","revision":5,"leaderId":"n1"}';
   const bookmarks = Array.from({ length: 100 }, () => bookmark);

@@ -32,14 +32,14 @@ const TREE = new Map(Object.entries({
 
 const TESTS = selectTests(TREE, new Set(borrowedModulesOf(TREE)));
 
-Deno.test("an old test is selected if it reaches the product, and only through public entry points", () => {
+Deno.test("an earlier release's test is selected only if it imports the product through public entry points", () => {
   assertEquals(TESTS.map(({ path }) => path), [
     "tests/cli/node_test.ts",
     "tests/cli/public_test.ts",
   ]);
 });
 
-Deno.test("the gate repeats an old test once anything that it is made of has changed", () => {
+Deno.test("an earlier release's test is rerun if its file, helpers or fixtures have changed since", () => {
   const extentAfter = (edited: string) => {
     const plan = unlessCoveredBy(new Map(TREE).set(edited, "edited"));
     return plan(TESTS[0]!, { commit: RELEASES.at(-1)!, tree: TREE });
@@ -54,7 +54,7 @@ Deno.test("the gate repeats an old test once anything that it is made of has cha
   for (const source of sources) assertEquals(extentAfter(source), "quick", source);
 });
 
-Deno.test("the gate repeats no old test for a move, but for any edit beside it", () => {
+Deno.test("an earlier release's test is not rerun if it was only moved or reformatted, but is after an edit", () => {
   const path = "tests/client/age_test.ts";
   const harness = "tests/support/harness/node.ts";
   const tree = new Map([
@@ -75,7 +75,7 @@ start("a b");`;
   assertEquals(extentWith(test.replace("a b", "a  b")), "quick");
 });
 
-Deno.test("the gate repeats no old test because it is now declared heavy", () => {
+Deno.test("an earlier release's test is not rerun just because Deno.test became heavy.test", () => {
   const path = "tests/cli/a_test.ts";
   const release = { commit: RELEASES.at(-1)!, tree: new Map([[path, 'Deno.test("a", run);']]) };
   const extentWith = (test: string) => {
@@ -102,7 +102,7 @@ Deno.test("the gate repeats an old test for a new body or need, but not for a ne
   assertEquals(extentWith('historyOf(A), "jq"', "other()", listed), "quick");
 });
 
-Deno.test("a difference must name a selected file of one of the releases", () => {
+Deno.test("an allowed difference must name a file selected from one of the releases", () => {
   const check = (field: string, file: string) =>
     checkListedFiles(
       [{ kind: "corrected wrong result", reason: "", [field]: { [file]: [""] } }],

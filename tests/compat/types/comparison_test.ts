@@ -62,7 +62,7 @@ const CASES: readonly (readonly [string, ...string[]])[] = [
 ];
 
 Deno.test(
-  "[system] the comparison finds exactly the changes that break a program",
+  "[system] the API type comparison reports breaking changes and ignores compatible ones",
   slow,
   async () => {
     const manifest = JSON.stringify({ name: "@raftkv/case", exports: "./mod.ts" });

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ByteSlab } from "@raftkv/core/codec";
 
-Deno.test("no byte of an allocated array is returned again", () => {
+Deno.test("ByteSlab never hands out the bytes of a kept array again", () => {
   const slab = new ByteSlab();
   const kept: Uint8Array[] = [];
   for (let size = 0; size < 1_000; size++) {
@@ -15,14 +15,14 @@ Deno.test("no byte of an allocated array is returned again", () => {
   }
 });
 
-Deno.test("reserved bytes that were not allocated are used for the next array", () => {
+Deno.test("ByteSlab reuses reserved bytes that were not kept", () => {
   const slab = new ByteSlab();
   const first = slab.keep(slab.reserve(100).subarray(0, 10));
   const second = slab.reserve(100);
   assertEquals([second.buffer === first.buffer, second.byteOffset], [true, 10]);
 });
 
-Deno.test("a large array has a buffer of its own", () => {
+Deno.test("ByteSlab gives an array over 8 KiB its own buffer", () => {
   const slab = new ByteSlab();
   const large = slab.keep(slab.reserve(8_193));
   assertEquals(large.buffer.byteLength, 8_193);

@@ -3,7 +3,7 @@ import { ByteReader, bytesOf, ByteWriter, DecodeError, toBinaryString } from "@r
 import { readUtf8, utf8SizeBytes, writeUtf8 } from "../../../core/codec/utf8.ts";
 import { heavy } from "../../support/heavy.ts";
 
-Deno.test("a varint around every power of two comes back, in the fewest bytes", () => {
+Deno.test("varints around every power of two round-trip in the fewest bytes", () => {
   for (let power = 0; power <= 53; power++) {
     for (const value of [2 ** power - 1, 2 ** power, 2 ** power + 1]) {
       if (value > Number.MAX_SAFE_INTEGER) continue;
@@ -20,14 +20,14 @@ Deno.test("a varint that is padded or passes 2^53 - 1 is refused", () => {
   refuses(Array(9).fill(0x80), (reader) => reader.varint());
 });
 
-Deno.test("a number that is no integer from 0 to 2^53 - 1 is not written", () => {
+Deno.test("varint and u64 throw for a number that is not an integer from 0 to 2^53 - 1", () => {
   for (const value of [-1, 0.5, NaN, Infinity, 2 ** 53]) {
     assertThrows(() => new ByteWriter().varint(value), RangeError);
     assertThrows(() => new ByteWriter().u64(value), RangeError);
   }
 });
 
-Deno.test("fixed integers come back and are little endian", () => {
+Deno.test("u32 and u64 round-trip and are little endian", () => {
   assertEquals([...written((writer) => writer.u32(0x01020304))], [4, 3, 2, 1]);
   for (const value of [0, 1, 0x7fff_ffff, 0x8000_0000, 0xffff_ffff]) {
     assertEquals(new ByteReader(written((writer) => writer.u32(value))).u32(), value);
@@ -38,7 +38,7 @@ Deno.test("fixed integers come back and are little endian", () => {
   refuses([0, 0, 0, 0, 0, 0, 0x20, 0], (reader) => reader.u64());
 });
 
-Deno.test("four bytes can be filled in later", () => {
+Deno.test("setU32 overwrites four bytes written earlier", () => {
   const bytes = written((writer) => {
     writer.u32(0);
     writer.raw(Uint8Array.of(9, 9));
@@ -47,7 +47,7 @@ Deno.test("four bytes can be filled in later", () => {
   assertEquals([...bytes], [0xfc, 0xfd, 0xfe, 0xff, 9, 9]);
 });
 
-Deno.test("a writer grows past any first size without losing a byte", () => {
+Deno.test("ByteWriter grows past its initial capacity without losing bytes", () => {
   for (const capacity of [0, 1, 7, 64]) {
     const writer = new ByteWriter(capacity);
     for (let i = 0; i < 1_000; i++) writer.u8(i & 0xff);
@@ -55,7 +55,7 @@ Deno.test("a writer grows past any first size without losing a byte", () => {
   }
 });
 
-Deno.test("nothing is read past the end", () => {
+Deno.test("ByteReader throws DecodeError on truncated or invalid input", () => {
   for (let size = 0; size < 4; size++) refuses(Array(size).fill(1), (reader) => reader.u32());
   for (let size = 0; size < 8; size++) refuses(Array(size).fill(0), (reader) => reader.u64());
   refuses([], (reader) => reader.u8());
@@ -74,7 +74,7 @@ Deno.test("a decode error names the byte where reading stopped", () => {
   assertEquals(error.offsetBytes, 1);
 });
 
-Deno.test("a byte string keeps each byte and the order of bytes", () => {
+Deno.test("binary strings round-trip all bytes and sort in byte order", () => {
   const all = Uint8Array.from({ length: 10_000 }, (_, i) => i * 7);
   assertEquals(bytesOf(toBinaryString(all)), all);
   assertEquals(toBinaryString(all, 5, 8), toBinaryString(all.slice(5, 8)));
@@ -83,7 +83,7 @@ Deno.test("a byte string keeps each byte and the order of bytes", () => {
   assert(toBinaryString(Uint8Array.of(0xff)) < toBinaryString(Uint8Array.of(0xff, 0)));
 });
 
-Deno.test("UTF-8 of each code point is what the platform writes, and comes back", () => {
+Deno.test("UTF-8 encoding matches TextEncoder and round-trips across all Unicode planes", () => {
   const encoder = new TextEncoder();
   for (let point = 0; point <= 0x10_ffff; point += point < 0x1_0000 ? 1 : 61) {
     if (point >= 0xd800 && point <= 0xdfff) continue;
@@ -96,7 +96,7 @@ Deno.test("UTF-8 of each code point is what the platform writes, and comes back"
   }
 });
 
-Deno.test("UTF-8 is refused exactly where the platform refuses it", heavy, () => {
+Deno.test("readUtf8 rejects exactly the byte sequences that TextDecoder rejects", heavy, () => {
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   const edges = [0x00, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc1, 0xc2, 0xdf];
   edges.push(0xe0, 0xe1, 0xed, 0xee, 0xef, 0xf0, 0xf1, 0xf4, 0xf5, 0xf8, 0xff);
@@ -118,12 +118,12 @@ Deno.test("UTF-8 is refused exactly where the platform refuses it", heavy, () =>
   }
 });
 
-Deno.test("long text is read in pieces without breaking a pair", () => {
+Deno.test("readUtf8 decodes long text without splitting surrogate pairs", () => {
   const text = "a🦕".repeat(20_000);
   assertEquals(readUtf8(utf8(text)), text);
 });
 
-Deno.test("half of a surrogate pair is refused", () => {
+Deno.test("utf8SizeBytes throws on a lone surrogate", () => {
   for (const text of ["\ud800", "\udc00", "a\ud800b"]) {
     assertThrows(() => utf8SizeBytes(text), RangeError);
   }

@@ -18,7 +18,7 @@ import type { HardState, Member, NodeId, Term } from "@raftkv/core/raft";
 import { pcg32 } from "../../../core/random.ts";
 import { Draw } from "./random_message.ts";
 
-Deno.test("an entry, a hard state and a snapshot's description come back from their bytes", () => {
+Deno.test("log entries, hard state and snapshot metadata round-trip through their encoding", () => {
   const draw = new Draw(pcg32(11));
   for (let i = 0; i < 500; i++) {
     for (const entry of draw.entriesAfter(draw.position())) {
@@ -34,7 +34,7 @@ Deno.test("an entry, a hard state and a snapshot's description come back from th
   }
 });
 
-Deno.test("a configuration comes back, and not from a shorter or longer run of bytes", () => {
+Deno.test("a cluster configuration round-trips, and truncated or extended bytes are rejected", () => {
   const draw = new Draw(pcg32(12));
   for (let i = 0; i < 100; i++) {
     const configuration = draw.configuration();
@@ -47,7 +47,7 @@ Deno.test("a configuration comes back, and not from a shorter or longer run of b
   }
 });
 
-Deno.test("the id of a proposal follows the payload, and the kind says so", () => {
+Deno.test("an entry's proposal id is encoded after its payload and flagged in its kind byte", () => {
   const bytes = Uint8Array.of(130, 7, 3, 0, 1, 9, 5, 6);
   const entry = readEntry(new ByteReader(bytes));
   assertEquals([entry.kind, entry.payload], ["command", Uint8Array.of(9)]);
@@ -58,11 +58,11 @@ Deno.test("the id of a proposal follows the payload, and the kind says so", () =
   }
 });
 
-Deno.test("blank bytes are no entry", () => {
+Deno.test("readEntry rejects all-zero bytes", () => {
   assertThrows(() => readEntry(new ByteReader(new Uint8Array(100))), DecodeError);
 });
 
-Deno.test("an entry outside the log, without a term, or a no-op with a payload is refused", () => {
+Deno.test("readEntry rejects index 0, term 0, a no-op with a payload and an unknown kind", () => {
   for (const bytes of [[2, 0, 1, 0, 0], [2, 1, 0, 0, 0], [1, 1, 1, 0, 1, 9], [4, 1, 1, 0, 0]]) {
     assertThrows(() => readEntry(new ByteReader(Uint8Array.from(bytes))), DecodeError);
   }
@@ -84,7 +84,7 @@ Deno.test("a snapshot's chunk that is empty or passes the snapshot's end is refu
   }
 });
 
-Deno.test("a vote in term zero is refused", () => {
+Deno.test("readHardState rejects a vote in term zero", () => {
   assertThrows(() => readHardState(new ByteReader(Uint8Array.of(0, 1, 97))), DecodeError);
 });
 

@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { escapeBytes, toBinaryString, unescapeBytes } from "@raftkv/core/codec";
 
-Deno.test("text stays text, and each other byte becomes a lone surrogate", () => {
+Deno.test("escapeBytes keeps valid UTF-8 as text, and maps each invalid byte to a lone surrogate", () => {
   assertEquals(
     escapeBytes("caf\xc3\xa9\xff\xe2\x82/\xed\xb3\xbf"),
     "café\udcff\udce2\udc82/\udced\udcb3\udcbf",
@@ -14,7 +14,7 @@ Deno.test("text stays text, and each other byte becomes a lone surrogate", () =>
   assertEquals([unescapeBytes("\ud800"), unescapeBytes("\udc41")], [null, null]);
 });
 
-Deno.test("all bytes come back from their text", () => {
+Deno.test("any bytes round-trip through escapeBytes and unescapeBytes", () => {
   fc.assert(
     fc.property(fc.uint8Array({ min: 0x70 }), (bytes) => {
       assertEquals(unescapeBytes(escapeBytes(toBinaryString(bytes))), toBinaryString(bytes));

@@ -13,7 +13,7 @@ const BY_KIND = { key: "kind", unknownTag: "Shape is unknown" } as const;
 const dot = { tag: 1, fields: {} };
 const box = { tag: 2, fields: { isFilled: flag, size: varint } };
 
-Deno.test("a member of a union is its tag, then its fields in the order of the declaration", () => {
+Deno.test("a union variant is encoded as its tag, then its fields in declaration order", () => {
   const layout = union<Shape, "kind">(BY_KIND, { dot, box });
   const shape = { kind: "box", size: 7, isFilled: true } as const;
   const writer = new ByteWriter();

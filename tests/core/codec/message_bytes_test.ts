@@ -47,7 +47,7 @@ const DIGESTS: Readonly<Record<Message["type"], string>> = {
   snapshot_supply: "9347a3706bae",
 };
 
-Deno.test("every message keeps its bytes", () => {
+Deno.test("the wire encoding of every message type matches its recorded digest", () => {
   const digests = Object.entries(MAKERS).map(([type, make]) => {
     const draw = new Draw(pcg32(1));
     const hash = createHash("sha256");

@@ -5,7 +5,7 @@ import { pcg32 } from "../../../core/random.ts";
 import { Draw, drawMessage, MAKERS } from "./random_message.ts";
 import { heavy } from "../../support/heavy.ts";
 
-Deno.test("every message is decoded as it was encoded", () => {
+Deno.test("every message type round-trips through encodeMessage and decodeMessage", () => {
   const draw = new Draw(pcg32(1));
   for (const make of Object.values(MAKERS)) {
     for (let i = 0; i < 200; i++) {
@@ -39,7 +39,7 @@ Deno.test("random bytes after a valid header never make the decoder throw", heav
   }
 });
 
-Deno.test("a decoded message has one encoding only", heavy, () => {
+Deno.test("any bytes that decodeMessage accepts re-encode to the same bytes", heavy, () => {
   const draw = new Draw(pcg32(4));
   let accepted = 0;
   for (let i = 0; i < 30_000; i++) {
@@ -79,12 +79,12 @@ Deno.test("an append whose terms decrease is malformed", () => {
   assertEquals(reasonFor(appendOf(5, [entry(3, 1)])), "Entry terms decrease");
 });
 
-Deno.test("an append with an entry newer than its leader is malformed", () => {
+Deno.test("an append with an entry from a later term than the leader's is malformed", () => {
   assertEquals(reasonFor(appendOf(2, [entry(3, 3)])), "Entry is newer than its leader");
   assertEquals(reasonFor(appendOf(1, [])), "Entry is newer than its leader");
 });
 
-Deno.test("a position has a term if and only if it lies in the log", () => {
+Deno.test("a log position with only one of index and term equal to zero is malformed", () => {
   for (const [index, term] of [[0, 1], [1, 0]]) {
     const last = { index: index as LogIndex, term: term as Term };
     const bytes = encodeMessage({ type: "pre_vote_request", term: 1 as Term, last });
@@ -92,7 +92,7 @@ Deno.test("a position has a term if and only if it lies in the log", () => {
   }
 });
 
-Deno.test("a read index with an unknown proof is malformed", () => {
+Deno.test("a read index response with an unknown proof tag is malformed", () => {
   const granted = { index: 2 as LogIndex, proof: "lease" } as const;
   const bytes = encodeMessage({ type: "read_index_response", requestId: 1, granted });
   assertEquals([...bytes], [1, 35, 1, 2, 2]);
@@ -108,7 +108,7 @@ Deno.test("payloads are views of the message, not copies", () => {
   for (const { payload } of message.entries) assert(payload.buffer === bytes.buffer);
 });
 
-Deno.test("a full append is written into one allocation", () => {
+Deno.test("encodeMessage sizes the buffer of a large append request up front", () => {
   const entries = Array.from({ length: 256 }, (_, i) => ({ ...entry(3 + i, 2), payload: LARGE }));
   // A writer that had grown would, at some of these sizes, have just doubled its room.
   for (let count = 1; count <= entries.length; count++) {

@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
 import { freeBytes, transientBytes } from "@raftkv/core/internal";
 
-Deno.test("no view of freed bytes can be read or copied, and freeing them again does nothing", () => {
+Deno.test("freeBytes makes all views of the buffer unreadable, and a second call does nothing", () => {
   const bytes = transientBytes(100).fill(7);
   const view = bytes.subarray(10, 20);
   freeBytes(bytes.subarray(50));
@@ -11,7 +11,7 @@ Deno.test("no view of freed bytes can be read or copied, and freeing them again 
   assertThrows(() => new ByteWriter().bytes(view), TypeError);
 });
 
-Deno.test("only an array with a buffer of its own is freed, and never that of a program", () => {
+Deno.test("freeBytes frees a slab's dedicated large buffer, but not a shared slab or a caller's array", () => {
   const slab = new ByteSlab();
   const arrays = [
     slab.copy(new Uint8Array(8_192)),

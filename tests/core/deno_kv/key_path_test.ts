@@ -50,7 +50,7 @@ Deno.test("tupleOfPath reverses pathOfTuple", () => {
   );
 });
 
-Deno.test("the shortcuts of tupleOfPath agree with the general translation on edited paths", () => {
+Deno.test("the fast paths of tupleOfPath agree with its general parser on randomly mutated paths", () => {
   const counts = { valid: 0, invalid: 0 };
   const agrees = fc.property(TUPLE, fc.array(EDIT, { maxLength: 2 }), (tuple, edits) => {
     const path = edits.reduce((edited, { place, isAtDelimiter, length, text }) => {

@@ -15,7 +15,7 @@ import { KEY_PART } from "../../server/kv_connect/differential.ts";
 
 const PARTS = fc.array(KEY_PART as fc.Arbitrary<KeyPart>, { minLength: 1, maxLength: 4 });
 
-Deno.test("a key is shown as its program writes it", () => {
+Deno.test("printKey shows a stored Deno KV key as a JavaScript array literal", () => {
   assertEquals(printKey("deno/app/'users'/21bff0(1)"), 'deno/app/["users", 1]');
   assertEquals(
     printKey("deno/app/$01ff/'é(20)(1b)'/13fa(-5n)/true"),
@@ -23,7 +23,7 @@ Deno.test("a key is shown as its program writes it", () => {
   );
 });
 
-Deno.test("a key that is shown is parsed to the same stored key", () => {
+Deno.test("keys round-trip through printKey and parseKey", () => {
   fc.assert(fc.property(PARTS, (parts) => {
     const key = { database: "app", parts };
     const stored = storedKeyOf(key);
@@ -32,7 +32,7 @@ Deno.test("a key that is shown is parsed to the same stored key", () => {
   }));
 });
 
-Deno.test("each part but the last is one folder, whatever slashes it has", () => {
+Deno.test("endOfFolder treats each key part but the last as one folder, even if it contains slashes", () => {
   fc.assert(fc.property(PARTS, (parts) => {
     const key = storedKeyOf({ database: "app", parts });
     const folders = [];
@@ -43,13 +43,13 @@ Deno.test("each part but the last is one folder, whatever slashes it has", () =>
   assertEquals(endOfFolder("it's/a", 0), 5);
 });
 
-Deno.test("other keys are shown as they are, and those in a database are hidden from it", () => {
+Deno.test("a key that is not a valid Deno KV key prints unchanged, and is hidden if under a database's prefix", () => {
   for (const key of ["deno/app/'users'/31", "deno/app/", 'deno/app/["a"]', "deno/a", "a/'b'"]) {
     assertEquals([printKey(key), isHiddenFromPrograms(key)], [key, key.startsWith("deno/app/")]);
   }
 });
 
-Deno.test("only a flat array of parts is a key", () => {
+Deno.test("parseKey accepts only a flat array of valid key parts", () => {
   assertEquals([parseKey('["a"]'), parseKey("deno/app/'a'")], [null, null]);
   assertEquals(parseKey("['a',]", "app"), { database: "app", parts: ["a"] });
   for (const text of ["[a]", "[[1]]", "[null]", "[1", "[1] 2", "[a: 1]", `[${1n << 2_040n}n]`]) {

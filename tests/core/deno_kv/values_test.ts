@@ -91,7 +91,7 @@ const { value: VALUE } = fc.letrec((tie) => ({
   ),
 }));
 
-Deno.test("a value is printed as its program sees it", () => {
+Deno.test("printValue shows V8-serialized values in JavaScript-like notation", () => {
   const shared = { a: 1 };
   const error = Object.assign(new TypeError("No", { cause: 1n }), { stack: "at x" });
   const cases: readonly (readonly [unknown, string])[] = [
@@ -112,7 +112,7 @@ Deno.test("a value is printed as its program sees it", () => {
   assertEquals(printValue(opaque(serialize([Buffer.of(7)]))), "[Buffer [7]]");
 });
 
-Deno.test("an object that is wider than its line is broken, and numbers fill their lines", () => {
+Deno.test("printValue wraps an object that exceeds the column limit, and packs numbers into lines", () => {
   assertEquals(
     print({ short: [1, 2], bytes: new Uint8Array(9).fill(100), empty: new Map() }, 30),
     `{
@@ -128,7 +128,7 @@ Deno.test("an object that is wider than its line is broken, and numbers fill the
 });
 
 Deno.test(
-  "V8 reads back exactly the value that it wrote, after it is printed and parsed",
+  "V8-serialized values round-trip exactly through printValue and parseValue",
   heavy,
   () => {
     const columns = fc.constantFrom({}, { columns: 20 });
@@ -143,7 +143,7 @@ Deno.test(
   },
 );
 
-Deno.test("Node's forms are rewritten to those that V8 alone reads", () => {
+Deno.test("withoutNodeForms rewrites Node's Buffer serialization to V8's standard typed arrays", () => {
   const rewritten = (v8: Uint8Array) => {
     for (const steps = withoutNodeForms(v8);;) {
       const { done, value } = steps.next();
@@ -159,7 +159,7 @@ Deno.test("Node's forms are rewritten to those that V8 alone reads", () => {
   assert(rewritten(own) === own);
 });
 
-Deno.test("damaged bytes are refused or printed, and what is printed is safe to show", () => {
+Deno.test("printValue returns null for truncated bytes, and prints no control characters for corrupted ones", () => {
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 });
   fc.assert(
     fc.property(VALUE, damage, (value, changes) => {
@@ -173,7 +173,7 @@ Deno.test("damaged bytes are refused or printed, and what is printed is safe to 
   );
 });
 
-Deno.test("depth, bigints and overlapping views have bounds", () => {
+Deno.test("printValue limits nesting depth, bigint size, overlapping views and output length", () => {
   const nested = (depth: number): unknown => depth === 0 ? 1n : [nested(depth - 1)];
   assertEquals(printValue(parseValue(print(nested(1_000))!))?.length, 2_002);
   const buffer = new ArrayBuffer(10_000);
@@ -183,7 +183,7 @@ Deno.test("depth, bigints and overlapping views have bounds", () => {
   assertLess(printValue(large, { lengthMax: 100 })!.length, 110);
 });
 
-Deno.test("a parsed value is stored as the same value of a program would be", () => {
+Deno.test("parseValue picks the same storage encoding as a client writing that value", () => {
   const cases = [
     ["'a b'", "text", "a b"],
     [`{ a: [1, null,], "b": 'c' }`, "json", '{"a":[1,null],"b":"c"}'],
@@ -199,7 +199,7 @@ Deno.test("a parsed value is stored as the same value of a program would be", ()
   assertEquals(read(parseValue("Set(1) { 2026-01-31 }")), new Set([new Date("2026-01-31")]));
 });
 
-Deno.test("a mistake in the notation is refused with its place", () => {
+Deno.test("parseValue throws a SyntaxError with the reason or position for invalid input", () => {
   const mistakes = {
     "": "Expected a value (line 1, column 1)",
     "{\n  a: 1\n  b: 2 }": 'Expected "," or "}" (line 3, column 3)',

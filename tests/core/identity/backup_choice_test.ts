@@ -12,14 +12,14 @@ function storeOf(name: string) {
   return { name, latest, backups: [latest] };
 }
 
-Deno.test("a restore needs the operator's choice unless there is one store", () => {
+Deno.test("storeToRestore picks a store only if all backups come from a single store", () => {
   assertEquals(storeToRestore([storeOf("9-c-a")])?.name, "9-c-a");
   for (const other of ["2-c-b", "1000000009-d-b", "5-c"]) {
     assertEquals(storeToRestore(["9-c-a", other].map(storeOf)), null, other);
   }
 });
 
-Deno.test("a rollback reads the running store's backups or the only store's, in any order", () => {
+Deno.test("a rollback uses the running store's backups, or else those of the only other store", () => {
   const rows: readonly (readonly [running: string, found: string, read: string])[] = [
     ["9-c-a", "9-c-a 20-c-b", "9-c-a"],
     ["9-c-a", "5-c 9-c-a", "5-c 9-c-a"],
@@ -41,7 +41,7 @@ Deno.test("a rollback reads the running store's backups or the only store's, in 
   }
 });
 
-Deno.test("a rollback goes on to the only store that had ended at the recorded beginning", () => {
+Deno.test("predecessorOf returns the only store whose backups ended before the running store began", () => {
   const taken = (storeId: string, times: { sinceMs: number; takenAtMs: number }) => {
     const latest = { revision: 9, clusterId: "c", storeId, ...times };
     return { latest, backups: [latest] };

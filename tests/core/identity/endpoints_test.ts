@@ -17,7 +17,7 @@ const NO_ID = { clusterId: "c" };
 const serving = (store: StoreIdentity): Witness => ({ store, wasMember: true, lacksQuorum: false });
 const LEFT_OVER = { ...serving(OWN), lacksQuorum: true };
 
-Deno.test("a client changes its store only for one that has replaced it", () => {
+Deno.test("successorOf picks a new store only if it has clearly replaced the client's current one", () => {
   const table: readonly [string, Witness[], StoreIdentity | null][] = [
     ["an outage", [], null],
     ["a new start of all", [serving(ANEW)], ANEW],
@@ -35,11 +35,11 @@ Deno.test("a client changes its store only for one that has replaced it", () => 
   }
 });
 
-Deno.test("a node without a store id neither is a store of its own nor joins two", () => {
+Deno.test("groupByStore puts a node without a store id into an existing group, without merging two groups", () => {
   assertEquals(groupByStore([NO_ID, OWN, ANEW], (store) => store), [[OWN, NO_ID], [ANEW]]);
 });
 
-Deno.test("a store is read from its own media range alone", () => {
+Deno.test("decodeAcceptedStore reads the store id only from the RaftKV media type in an Accept header", () => {
   assertEquals(decodeAcceptedStore(`a/b;store=x, ${encodeAcceptedStore(OWN)}`), OWN);
   assertEquals(
     decodeAcceptedStore(`${encodeAcceptedStore(NO_ID)}, a/b;store=x`).storeId,
@@ -50,7 +50,7 @@ Deno.test("a store is read from its own media range alone", () => {
   assertEquals(encodeAcceptedStore({ clusterId: "a, b", storeId: null }), null);
 });
 
-Deno.test("a successor began empty by its log index, or else by an unchanged cluster id", () => {
+Deno.test("beganEmpty detects a fresh replacement store by its low log index, or else by an equal cluster id", () => {
   const cases = [
     { clusterId: "a", membersIndex: 3, isEmpty: true },
     { clusterId: "b", membersIndex: 3, isEmpty: true },

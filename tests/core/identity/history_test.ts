@@ -29,7 +29,7 @@ const ROWS = [
   ["an empty log", point([0, 0]), "unknown"],
 ] as const;
 
-Deno.test("two points are of different histories only on proof, in either order", () => {
+Deno.test("compareHistories is symmetric, and reports diverged logs only if their terms contradict each other", () => {
   for (const [name, other, relation] of ROWS) {
     assertEquals(compareHistories(other, LATER), relation, name);
     assertEquals(compareHistories(LATER, other), relation, name);

@@ -70,7 +70,7 @@ function standingIn(list: MemberList, own: OwnMembership): string {
   return verdictOn({ kind: "member_list", own, list });
 }
 
-Deno.test("two stores compare by the strongest evidence that both give", () => {
+Deno.test("compareStores decides by cluster id, then store id, then the members' data directory ids", () => {
   const store = { clusterId: "c", storeId: "s", members: members("n1=A n2=B n3") };
   const cases = [
     [{}, "unknown"],
@@ -88,7 +88,7 @@ Deno.test("two stores compare by the strongest evidence that both give", () => {
   }
 });
 
-Deno.test("a node whose evidence is damaged does not leave like one that has no data", () => {
+Deno.test("a member list without its directory makes an empty node exit, but not a node with a damaged log", () => {
   const standings = (isDamaged: boolean) =>
     ["n2=B", "n1=X n2=B", "n1=A n2=B"].map((text) =>
       standingIn(list(text), own("n1 n2", { storeId: null, index: 0, isDamaged }))
@@ -97,7 +97,7 @@ Deno.test("a node whose evidence is damaged does not leave like one that has no 
   assertEquals(standings(true), ["no_proof", "no_proof", "member"]);
 });
 
-Deno.test("a member leaves only by a committed and later list of its own store", () => {
+Deno.test("a node exits as removed only on a committed, newer member list from its own store", () => {
   const cases = [
     [list("n1=A n2=B"), "member"],
     [list("n2=B n3=C"), "exit removed"],
@@ -116,13 +116,13 @@ Deno.test("a member leaves only by a committed and later list of its own store",
   }
 });
 
-Deno.test("an emptied member, and one whose own log lacks it, leave by any list of their cluster", () => {
+Deno.test("a wiped node, or one removed in its own log, exits even on a member list that is not newer", () => {
   const emptied = own("n1 n2 n3", { storeId: null, index: 0 });
   assertEquals(standingIn(list("n1=X n2=B n3=C"), emptied), "exit other_directory");
   assertEquals(standingIn(list("n2=B n3=C", { index: 5 }), own("n2=B n3=C")), "exit removed");
 });
 
-Deno.test("a member of a second store leaves only for a store that has met a founder which its own has not", () => {
+Deno.test("a node exits for another store's member list only if that store met a founder that its own never did", () => {
   const healed = list("n1=X n2=Y n3.0123abcd=Z", { storeId: "t" });
   assertEquals(standingIn(healed, own("n1=A n2=B n3")), "exit other_directory");
   assertEquals(standingIn(healed, own("n1=A n2=B n3=C")), "other_store");
@@ -132,7 +132,7 @@ Deno.test("a member of a second store leaves only for a store that has met a fou
   );
 });
 
-Deno.test("only a sole voter yields, and only to members that know it by another directory", () => {
+Deno.test("a wiped founder is fenced only if it is a sole voter and peers know it by another data directory", () => {
   const founder = own("n1=A", { storeId: "t", index: 1 });
   const grown = list("n1=X n2=B n3=C");
   const successor = { ...members("n4=D")[0]!, url: "http://n1" };
@@ -154,7 +154,7 @@ Deno.test("only a sole voter yields, and only to members that know it by another
   }
 });
 
-Deno.test("a node with the same id and another directory is no copy", () => {
+Deno.test("a node exits with url_in_use only if the process at its URL has the same id and data directory", () => {
   const node = { clusterId: "c", nodeId: N1, members: members("n1=A n2=B") };
   const verdictAtUrl = (text: string, index: number) => {
     const answer = { ...node, members: members(text), index };
@@ -165,14 +165,14 @@ Deno.test("a node with the same id and another directory is no copy", () => {
   assertEquals(verdictAtUrl("n1 n2", 0), "no_proof");
 });
 
-Deno.test("only a removal ends the start of a node that has joined", () => {
+Deno.test("a starting node that has just joined exits only if the member list shows it was removed", () => {
   const joined = own("n1", { storeId: null, index: 0, configuration: configurationOf([]) });
   const verdicts = ["n2=B", "n1=X n2=B", "n1 n2=B"]
     .map((text) => verdictOn({ kind: "first_list", own: joined, list: list(text) }));
   assertEquals(verdicts, ["exit removed", "no_proof", "member"]);
 });
 
-Deno.test("a member that keeps the data of another cluster fences a node that has never met it", () => {
+Deno.test("a node is fenced if a listed member that it has never met holds another cluster's data", () => {
   const verdictOf = (logged: string, clusterId: string) => {
     const own = { clusterId: "c", nodeId: N1, members: members(logged) };
     return verdictOn({ kind: "kept_data", own, member: N2, clusterId });
@@ -182,7 +182,7 @@ Deno.test("a member that keeps the data of another cluster fences a node that ha
   assertEquals(verdictOf("n1=A n2=B", "d"), "no_proof");
 });
 
-Deno.test("a healing node waits for a follower of another cluster, but not for its leader", () => {
+Deno.test("an empty node waits if a listed member follows another cluster, and exits if it leads one", () => {
   const member = members("n2=B")[0]!;
   const own = { ...members("n1")[0]!, clusterId: "c" };
   const surveys = [{ member, answer: { clusterId: "d", nodeId: N2, members: [member], index: 1 } }];
@@ -191,7 +191,7 @@ Deno.test("a healing node waits for a follower of another cluster, but not for i
   assertEquals(verdictOn({ kind: "survey", own, surveys, leaders }), "exit other_leader");
 });
 
-Deno.test("a node that has run alone exits once its listed cluster exists, unless it was restored", () => {
+Deno.test("a node that ran alone exits once the cluster in its settings exists, unless it was restored", () => {
   const listed = { clusterId: "d", members: members("n1 n2") };
   const alone = { clusterId: "c", nodeId: N1, members: members("n1=A"), snapshotIndex: 0, listed };
   const verdictOf = (own: ListedNode, index: number) => {
@@ -204,7 +204,7 @@ Deno.test("a node that has run alone exits once its listed cluster exists, unles
   assertEquals(verdictOf({ ...alone, members: members("n1=A n3=C") }, 1), "no_proof");
 });
 
-Deno.test("every failure ends a node, and only one that proves its data wrong fences it", () => {
+Deno.test("any failure stops a node, but only a log set back or an outvoted content hash fences its data", () => {
   const [last, index] = [1, 2] as [LogIndex, LogIndex];
   const verdicts = [
     new LogSetBackError({ to: index, last }),

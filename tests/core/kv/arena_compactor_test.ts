@@ -21,7 +21,7 @@ Deno.test("mostly empty blocks are compacted, and all records remain", heavy, ()
 });
 
 Deno.test(
-  "a block with few records is compacted, although most of the memory is in use",
+  "sparse blocks are compacted even when most of the arena's memory is live",
   heavy,
   () => {
     const store = new Overwritten({ keys: 4_000, revisionsKept: 40_000 });
@@ -32,7 +32,7 @@ Deno.test(
   },
 );
 
-Deno.test("a view taken before records were moved shows all of them", heavy, () => {
+Deno.test("a view taken before compaction moved records still reads all of them", heavy, () => {
   const store = new Overwritten();
   for (let i = 0; i < 3 * KEYS; i++) store.overwrite();
   const [records, history] = [store.records.view(), store.history.view()];

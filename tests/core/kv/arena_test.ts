@@ -4,7 +4,7 @@ import { type Address, Arena, type ArenaReader, offsetOf } from "../../../core/k
 import { pcg32, type Random } from "../../../core/random.ts";
 import { heavy } from "../../support/heavy.ts";
 
-Deno.test("bytes stay as they were written, in memory that follows what counts", () => {
+Deno.test("Arena preserves written bytes, and keeps its capacity under twice the live bytes", () => {
   const random = pcg32(1);
   const arena = new Arena();
   const held: Written[] = [];
@@ -45,7 +45,7 @@ Deno.test(
   },
 );
 
-Deno.test("memory that no view can read is used again", heavy, () => {
+Deno.test("Arena reuses freed blocks that no view can read", heavy, () => {
   const random = pcg32(3);
   const arena = new Arena();
   const held = Array.from({ length: 40_000 }, () => write(arena, random));
@@ -61,7 +61,7 @@ Deno.test("memory that no view can read is used again", heavy, () => {
   assert(buffers.size < blocks / 2, `${buffers.size} buffers for ${blocks} blocks`);
 });
 
-Deno.test("a large record has a block of its size, which goes with it", () => {
+Deno.test("a large record gets a block of its exact size, which is released when it is freed", () => {
   const arena = new Arena();
   const large = new Uint8Array(700_000).fill(7);
   const address = arena.add(large);
@@ -73,7 +73,7 @@ Deno.test("a large record has a block of its size, which goes with it", () => {
   assertThrows(() => arena.blockOf(address), InvariantViolation);
 });
 
-Deno.test("a small arena takes little", () => {
+Deno.test("an arena with one small record allocates only 4 KiB", () => {
   const arena = new Arena();
   arena.add(Uint8Array.of(1));
   assertEquals(arena.capacityBytes, 4_096);

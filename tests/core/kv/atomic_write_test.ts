@@ -51,7 +51,7 @@ class Store {
   }
 }
 
-Deno.test("each mutation sees those before it, and a key changes once", () => {
+Deno.test("mutations in one atomic write see earlier ones, and a key's version rises only once", () => {
   const store = new Store();
   store.apply(write(set("a", 5), { kind: "delete", key: keyOf("a") }, sum("a", 1), sum("a", 2)));
   assertEquals([store.get("a"), store.machine.get(keyOf("a"))?.version, store.machine.revision], [
@@ -70,7 +70,7 @@ Deno.test("a mutation that fails undoes those before it", () => {
   assertEquals([store.machine.size, store.machine.revision], [0, 1]);
 });
 
-Deno.test("a sum fails beyond its bounds or stops at them, and a missing key takes the operand", () => {
+Deno.test("a sum past min or max fails or clamps, and a missing key is set to the operand", () => {
   for (const toNumber of [Number, BigInt]) {
     const store = new Store();
     const steps = [[50, false], [1, false], [0, true], [-4, false], [-7, false], [
@@ -101,7 +101,7 @@ Deno.test("a sum fails beyond its bounds or stops at them, and a missing key tak
   assertEquals(mixed?.message, "Min/max parameters have different types than the operand");
 });
 
-Deno.test("the bytes of a sum and of its command are the same on every runtime", () => {
+Deno.test("numeric values and the atomic write command encode to fixed, known bytes", () => {
   const header = "ff444b5601ff0f";
   assertEquals(
     [-7, 0.5, -0, Infinity - Infinity, 0n, -258n].map((value) => numeric(value).value.toHex()),
@@ -134,14 +134,14 @@ Deno.test("a key expires at its time and not earlier, unless it is written again
   assertEquals([..."abc"].map((key) => store.get(key)), [undefined, 2, 3]);
 });
 
-Deno.test("a prefix takes stored keys and those of earlier mutations, and later ones stay", () => {
+Deno.test("delete_prefix removes stored keys and those set earlier in the write, but not those set later", () => {
   const store = new Store();
   store.apply(write(set("p/a", 1), set("p/b", 1), set("q", 1)));
   store.apply(write(set("p/c", 1), { kind: "delete_prefix", key: keyOf("p/") }, sum("p/b", 7)));
   assertEquals([store.machine.size, store.get("p/b"), store.get("q")], [2, 7, 1]);
 });
 
-Deno.test("a write that would take long is refused", () => {
+Deno.test("an atomic write is refused if it deletes over 4,096 keys or sums an oversized bigint", () => {
   const store = new Store();
   store.apply(
     write(
@@ -159,7 +159,7 @@ Deno.test("a write that would take long is refused", () => {
   ]);
 });
 
-Deno.test("a snapshot keeps long keys, results and the need for a new release, which only Deno KV brings", () => {
+Deno.test("a snapshot keeps Deno KV's long keys and cached results, and only Deno KV writes mark it as extended", () => {
   const { machine, log } = new Store();
   log.commit(machine, put("a", "1"));
   assertEquals(restored(snapshotBytes(machine)).isExtended, false);
@@ -172,13 +172,13 @@ Deno.test("a snapshot keeps long keys, results and the need for a new release, w
   assertObjectMatch({ ...log.apply(copy, command) }, { revision: 4, replayed: true });
 });
 
-Deno.test("a full disk takes the writes that only delete", () => {
+Deno.test("an atomic write is allowed on a full disk only if it just deletes", () => {
   const deletion = { kind: "delete", key: keyOf("a") } as const;
   const frees = (command: AtomicWriteCommand) => new KvStateMachine().frees(encodeCommand(command));
   assertEquals([write(deletion), write(deletion, sum("a", 1))].map(frees), [true, false]);
 });
 
-Deno.test("an idle leader records its time while keys expire, so that its successor loses at most ten seconds", () => {
+Deno.test("an idle leader logs its time every ten seconds, but only while a key with an expiry exists", () => {
   const store = new Store();
   const isDue = (timeMs: number) => store.machine.maintenance({ term: 1, timeMs }) !== null;
   store.apply(write(set("a", 1)));

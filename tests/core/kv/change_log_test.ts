@@ -3,7 +3,7 @@ import fc from "fast-check";
 import type { Key } from "@raftkv/core/kv";
 import { ChangeLog } from "../../../core/kv/mvcc/change_log.ts";
 
-Deno.test("the change log returns the keys of each revision in order, however they were added", () => {
+Deno.test("the change log returns each revision's keys sorted, whatever their insertion order", () => {
   const key = fc.tuple(
     fc.string({ unit: "binary-ascii" }),
     fc.constantFrom(0, 1, 255, 256, 16_000),
@@ -31,7 +31,7 @@ Deno.test("the change log returns the keys of each revision in order, however th
   fc.assert(property, { seed: 1, numRuns: 60 });
 });
 
-Deno.test("a large revision is decoded and sorted once, while others are read in between", () => {
+Deno.test("a large revision's sorted keys stay cached while other revisions are read", () => {
   const log = new ChangeLog();
   for (let revision = 1; revision <= 20; revision++) {
     for (let left = 200; left > 0; left--) log.add(revision, `${left}` as Key);

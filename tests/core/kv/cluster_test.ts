@@ -32,7 +32,7 @@ function clusterOf(seed: number) {
   return { cluster, machines, ask };
 }
 
-Deno.test("the leader compacts the history, equally on all nodes", heavy, () => {
+Deno.test("the leader's automatic compaction leaves all nodes with the same history", heavy, () => {
   const { cluster, machines, ask } = clusterOf(11);
   for (let minute = 0; minute < 15; minute++) {
     ask({ kind: "commit", operations: [put("a", `${minute}`)] });
@@ -63,7 +63,7 @@ Deno.test("a node that was down during a compaction applies it from the log", ()
 });
 
 Deno.test(
-  "a lease outlives its leaders, ends within its time and theirs, and ends everywhere",
+  "a lease survives leader crashes, then expires on all nodes within its TTL plus election time",
   heavy,
   () => {
     for (let seed = 20; seed < 25; seed++) {

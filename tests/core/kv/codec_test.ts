@@ -18,7 +18,7 @@ import { Draw } from "../codec/random_message.ts";
 import { del, put } from "./apply.ts";
 import { heavy } from "../../support/heavy.ts";
 
-Deno.test("a command comes back from its bytes, and not from fewer or more", heavy, () => {
+Deno.test("commands round-trip, and truncated or extended bytes are rejected", heavy, () => {
   const draw = new Draw(pcg32(21));
   for (let i = 0; i < 300; i++) {
     const command = drawCommand(draw);
@@ -28,7 +28,7 @@ Deno.test("a command comes back from its bytes, and not from fewer or more", hea
   }
 });
 
-Deno.test("an answer comes back from its bytes, and not from fewer or more", () => {
+Deno.test("command results round-trip, and truncated or extended bytes are rejected", () => {
   const draw = new Draw(pcg32(22));
   for (let i = 0; i < 300; i++) {
     const result = drawResult(draw);
@@ -39,7 +39,7 @@ Deno.test("an answer comes back from its bytes, and not from fewer or more", () 
 });
 
 Deno.test(
-  "whatever the bytes, a command or an answer decodes, or throws a DecodeError",
+  "decodeCommand and decodeResult throw nothing but DecodeError on random bytes",
   heavy,
   () => {
     const draw = new Draw(pcg32(23));
@@ -58,7 +58,7 @@ Deno.test(
   },
 );
 
-Deno.test("a commit over a limit by one is refused, at the limit it is not", () => {
+Deno.test("decodeCommand accepts a transaction at the key, value and operation limits, and rejects one past them", () => {
   const key = (size: number) => keyFromBytes(new Uint8Array(size));
   const commitOf = (...operations: Operation[]): Command => ({
     kind: "commit",
@@ -81,7 +81,7 @@ Deno.test("a commit over a limit by one is refused, at the limit it is not", () 
   }
 });
 
-Deno.test("a commit that names a key twice is refused", () => {
+Deno.test("decodeCommand rejects a transaction that writes a key twice", () => {
   for (const second of [put("a", "2"), del("a")]) {
     const operations = [put("a", "1"), second];
     const bytes = encodeCommand({ kind: "commit", operations });
@@ -92,7 +92,7 @@ Deno.test("a commit that names a key twice is refused", () => {
   }
 });
 
-Deno.test("sequences begin at 1", () => {
+Deno.test("decodeCommand rejects session sequence number 0", () => {
   const once = { session: 1, sequence: 0 };
   const bytes = encodeCommand({ kind: "commit", once, operations: [] });
   assertThrows(() => decodeCommand(bytes), DecodeError);

@@ -41,7 +41,7 @@ const RELEASED: readonly Readonly<Record<string, string>>[] = [
   {},
 ];
 
-Deno.test("a released version has the kinds of commands and parts that it had, and no others", () => {
+Deno.test("the command and operation kinds of each released state version never change", () => {
   assertEquals(
     RELEASED.length,
     clusterVersionOf(RELEASES.at(-1)!),
@@ -67,7 +67,7 @@ Deno.test("each kind of command has a tag of its own", () => {
   assertEquals(tags, tags.map((_, at) => at + 1));
 });
 
-Deno.test("a command waits for the version of its newest part, however deep that is", () => {
+Deno.test("requiredStateVersion is that of a command's newest part, however deeply it is nested", () => {
   const token = { name: "t", hash: certificateCredential("t")!, roles: [], expiresMs: 0 };
   assertEquals(requiredStateVersion({ kind: "auth", change: { kind: "create_token", token } }), 4);
 
@@ -83,7 +83,7 @@ Deno.test("a command waits for the version of its newest part, however deep that
   }
 });
 
-Deno.test("the store refuses a command before its version, as the releases that skip it do", () => {
+Deno.test("the state machine refuses a command until the state version that introduced it", () => {
   const commands: readonly Command[] = [
     { kind: "set_time", timeMs: 1, revision: 1 },
     { kind: "set_quotas", quotas: [] },

@@ -24,12 +24,12 @@ function sample(keys = 0): { machine: KvStateMachine; log: Log; state: KvState }
   return { machine, log, state: machine[HISTORY].state };
 }
 
-Deno.test("every release gives these contents the same hash", () => {
+Deno.test("the content hash of sample stores matches fixed values", () => {
   assertEquals(hashOf(sample().machine), "cbdc833cfa74c1a6");
   assertEquals(hashOf(sample(2_000).machine), "f172baa544aabbcc");
 });
 
-Deno.test("a store from a snapshot has the hash of its source, in another layout of memory", () => {
+Deno.test("a store restored from a snapshot has the same content hash as its source", () => {
   const { machine } = sample(2_000);
   assertEquals(hashOf(restored(snapshotBytes(machine))), hashOf(machine));
 });
@@ -43,7 +43,7 @@ Deno.test("the sweep of compacted history does not change the hash", heavy, () =
   assertEquals(hashOf(machine), unswept);
 });
 
-Deno.test("the hash takes short steps, and sees no change after its start", () => {
+Deno.test("hashContents runs in small steps and ignores writes made after it started", () => {
   const { machine, log } = sample(2_000);
   const expected = hashOf(machine);
   const steps = machine.hashContents();
@@ -90,7 +90,7 @@ Deno.test("a changed revision, lease, role, token or setting changes the hash", 
   assertEquals(new Set(hashes).size, changes.length);
 });
 
-Deno.test("the hash ends although damaged keys are out of order", () => {
+Deno.test("hashContents terminates on corrupted, out-of-order keys, and gives a different hash", () => {
   for (const first of [0, 255]) {
     const { machine, state } = sample(2_000);
     const intact = hashOf(machine);

@@ -52,7 +52,7 @@ class Store {
   }
 }
 
-Deno.test("the leader proposes a version only if all members know the command, and never lowers it", () => {
+Deno.test("the leader proposes set_version only once all members support it, and the version never drops", () => {
   const store = new Store({ stateVersion: 0 });
   assertEquals([store.maintain(NOON_MS, 2), store.machine.version], [[], 1]);
   assertEquals(store.send({ kind: "set_time", timeMs: NOON_MS, revision: 1 }), "malformed");
@@ -61,7 +61,7 @@ Deno.test("the leader proposes a version only if all members know the command, a
   assertEquals([store.machine.version, store.machine.revision], [3, 1]);
 });
 
-Deno.test("a deadline passes by the time of a quorum, whatever the leader's clock says", () => {
+Deno.test("a key's expiry time is judged by the quorum's clocks, not by the leader's clock", () => {
   for (const offsetMs of [0, 2 * HOUR_MS, -2 * HOUR_MS, -NOON_MS]) {
     const store = new Store({ leaderMs: NOON_MS + offsetMs });
     store.set(["a"], NOON_MS + HOUR_MS);
@@ -77,7 +77,7 @@ Deno.test("a deadline passes by the time of a quorum, whatever the leader's cloc
   }
 });
 
-Deno.test("a reading of the clocks expires no key that was written after it", () => {
+Deno.test("set_time does not expire keys written after the quorum's clocks were read", () => {
   const store = new Store();
   store.set(["before"], NOON_MS + 2);
   const { revision } = store.machine;
@@ -87,7 +87,7 @@ Deno.test("a reading of the clocks expires no key that was written after it", ()
   assertEquals([store.machine.size, store.machine.get(keyOf("after"))?.version], [1, 1]);
 });
 
-Deno.test("the keys of one write expire at one revision, and many writes over several entries", () => {
+Deno.test("keys of one write expire in one revision, and a large expiry is split across log entries", () => {
   const store = new Store();
   const sizes = [300, 1_000, 600];
   for (const size of sizes) {
@@ -104,7 +104,7 @@ Deno.test("the keys of one write expire at one revision, and many writes over se
   assertEquals(store.machine.size, 1);
 });
 
-Deno.test("the date ends no lease, no renewed key, and no key from before the upgrade", () => {
+Deno.test("a jump in quorum time expires no TTL key, renewed key or key written before the upgrade", () => {
   const store = new Store({ stateVersion: 2 });
   store.set(["old"], NOON_MS + 5_000);
   store.maintain(NOON_MS);
@@ -118,7 +118,7 @@ Deno.test("the date ends no lease, no renewed key, and no key from before the up
   assertEquals(store.machine.size, 0);
 });
 
-Deno.test("after a correction a new token lives its time, and the audit has the right date", () => {
+Deno.test("after the quorum corrects the leader's clock, token expiry and audit timestamps use the right time", () => {
   for (const offsetMs of [2 * HOUR_MS, -2 * HOUR_MS]) {
     const store = new Store({ leaderMs: NOON_MS + offsetMs });
     const close = {
@@ -149,7 +149,7 @@ Deno.test("the audit lists a key that passed its deadline as expired", () => {
   assertEquals(seen, [{ put: [], deleted: [], expired: ["a"] }]);
 });
 
-Deno.test("compaction and deadlines take turns while both are always due", () => {
+Deno.test("the leader alternates between compaction and key expiry when both are always due", () => {
   const store = new Store({ stateVersion: 0 });
   store.machine = new KvStateMachine({ ageMsMax: HOUR_MS, revisionsMax: 1, bytesMax: Infinity });
   store.send({ kind: "set_version", version: 3 });

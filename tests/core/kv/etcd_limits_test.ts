@@ -86,7 +86,8 @@ const SLOW: Record<string, Limit> = {
 for (const [limits, options] of [[QUICK, quick], [SLOW, slow]] as const) {
   for (const [name, [limit, use]] of Object.entries(limits)) {
     Deno.test(
-      options.prefix + `etcd's commands are restored at the limit of ${name}, and refused above it`,
+      options.prefix +
+        `an etcd command at the limit on ${name} applies and survives a restart; one above is refused`,
       options,
       () => {
         for (const size of [limit, limit + 1]) {
@@ -104,28 +105,35 @@ for (const [limits, options] of [[QUICK, quick], [SLOW, slow]] as const) {
   }
 }
 
-Deno.test("a write may not read, sort, compare or copy without bounds", heavy, () => {
-  const store = new Subject(STATE_VERSIONS.etcd);
-  store.apply(txn(fill(store, 2_000)));
-  const large = times(32, (at) => put(`large/${at}`, "v".repeat(1_100_000)));
-  for (const each of large) store.apply(txn(each));
-  const oldest = range(under("k/"), { sortTarget: "create", sortOrder: "ascend", limit: 1 });
-  const compare = { ...under("large/"), target: "value", relation: "=" } as const;
-  const commands = [
-    txn(put("a"), ...times(100, () => oldest)),
-    txn(put("a"), { ...oldest, ...under("large/"), sortTarget: "value", keysOnly: true }),
-    { ...txn(put("a")), compares: [{ ...compare, operand: large[0]!.value }] },
-    txn(...large.map(({ key }) => put(key, "", { ignoreValue: true }))),
-  ];
-  const { revision } = store.machine;
-  for (const command of commands) {
-    assertEquals(store.apply(command), { kind: "refused", reason: "range_too_large" });
-  }
-  assertEquals([store.machine.revision, store.machine.get(only("a").start)], [revision, undefined]);
-  assertEquals(store.apply(txn(put("a"), oldest)).kind, "committed");
-});
+Deno.test(
+  "an etcd write transaction that reads, sorts, compares or copies too much fails as range_too_large",
+  heavy,
+  () => {
+    const store = new Subject(STATE_VERSIONS.etcd);
+    store.apply(txn(fill(store, 2_000)));
+    const large = times(32, (at) => put(`large/${at}`, "v".repeat(1_100_000)));
+    for (const each of large) store.apply(txn(each));
+    const oldest = range(under("k/"), { sortTarget: "create", sortOrder: "ascend", limit: 1 });
+    const compare = { ...under("large/"), target: "value", relation: "=" } as const;
+    const commands = [
+      txn(put("a"), ...times(100, () => oldest)),
+      txn(put("a"), { ...oldest, ...under("large/"), sortTarget: "value", keysOnly: true }),
+      { ...txn(put("a")), compares: [{ ...compare, operand: large[0]!.value }] },
+      txn(...large.map(({ key }) => put(key, "", { ignoreValue: true }))),
+    ];
+    const { revision } = store.machine;
+    for (const command of commands) {
+      assertEquals(store.apply(command), { kind: "refused", reason: "range_too_large" });
+    }
+    assertEquals([store.machine.revision, store.machine.get(only("a").start)], [
+      revision,
+      undefined,
+    ]);
+    assertEquals(store.apply(txn(put("a"), oldest)).kind, "committed");
+  },
+);
 
-Deno.test("a transaction is not quick if any part of it names a range of keys", () => {
+Deno.test("isQuick is false for an etcd transaction with a key range in any operation or comparison", () => {
   const isQuick = (command: Command) => new KvStateMachine().isQuick(encodeCommand(command));
   const transactions = (keys: KeyRange): Command[] => [
     txn(put("a"), { kind: "delete_range", ...keys }),

@@ -24,7 +24,7 @@ function finish<Result>(steps: Steps<Result>): { readonly result: Result; readon
   }
 }
 
-Deno.test("before version 4 the commands change nothing, as in the releases that skip them", () => {
+Deno.test("etcd commands are refused and change nothing before state version 4", () => {
   const store = new Subject(STATE_VERSIONS.deadlines);
   const { revision } = store.machine;
   for (
@@ -35,7 +35,7 @@ Deno.test("before version 4 the commands change nothing, as in the releases that
   assertEquals(store.machine.revision, revision);
 });
 
-Deno.test("only a transaction that changes a key takes a revision", () => {
+Deno.test("an etcd transaction increments the revision only if it changes a key", () => {
   const store = newStore();
   const { revision } = store.machine;
   const deletion = { kind: "delete_range", ...only("a") } as const;
@@ -44,7 +44,7 @@ Deno.test("only a transaction that changes a key takes a revision", () => {
   assertEquals(revisions, [0, 0, 1, 2, 2]);
 });
 
-Deno.test("nested comparisons and reads of the past see the state before, other reads the writes", () => {
+Deno.test("in an etcd transaction, plain reads see its writes, but nested compares and old-revision reads do not", () => {
   const store = newStore();
   const { revision } = store.apply(txn(put("a", "old"))) as TxnResponse;
   const compares = [{ ...only("a"), target: "version", relation: "=", operand: 1 }] as const;
@@ -58,7 +58,7 @@ Deno.test("nested comparisons and reads of the past see the state before, other 
   assertEquals([past, present].map((each) => (each as RangeResult).records[0]!.version), [1, 2]);
 });
 
-Deno.test("the history keeps etcd's id of a lease that has ended, also through a snapshot", () => {
+Deno.test("an old revision keeps the etcd id of a revoked lease, even after a snapshot restore", () => {
   const store = newStore();
   const [alias, lease] = [-(2n ** 63n), leaseIdOf(-(2n ** 63n))];
   store.apply(grant(alias));
@@ -71,7 +71,7 @@ Deno.test("the history keeps etcd's id of a lease that has ended, also through a
   assertObjectMatch({ ...(results[0] as RangeResult).records[0] }, { lease, leaseAlias: alias });
 });
 
-Deno.test("a compaction keeps the events of its revision, and ends etcd's reads before it", () => {
+Deno.test("an etcd compaction keeps the events of its own revision, and rejects reads of earlier ones", () => {
   const store = newStore();
   store.apply(txn(put("a")));
   const { revision } = store.apply(txn({ kind: "delete_range", ...only("a") })) as TxnResponse;
@@ -87,7 +87,7 @@ Deno.test("a compaction keeps the events of its revision, and ends etcd's reads 
   for (const refusal of refusals) assertObjectMatch({ ...refusal }, { reason: "compacted" });
 });
 
-Deno.test("an idle store keeps the events of its last revision, from which etcd's clients watch", () => {
+Deno.test("automatic compaction of an idle store stops one revision short of the latest, for etcd watches", () => {
   const store = newStore();
   store.log.timeMs += 60_000;
   store.apply(txn(put("a")));
@@ -97,7 +97,7 @@ Deno.test("an idle store keeps the events of its last revision, from which etcd'
   assertEquals(machine.compactRevision, machine.revision - 1);
 });
 
-Deno.test("a raised revision drops the history at once, and the authors of keys that expire with it", () => {
+Deno.test("raise_revision never lowers the revision, and drops the history and expired keys' author records", () => {
   const store = newStore();
   store.commit([{ ...nativePut("a", "1"), ttlMs: 10 }, nativePut("b", "1")]);
   store.log.timeMs += 10;
@@ -110,7 +110,7 @@ Deno.test("a raised revision drops the history at once, and the authors of keys 
   assertEquals(store.apply(txn(put("b"))).revision, revision + 1);
 });
 
-Deno.test("a page of the past is counted by the changes since, not by its whole range", () => {
+Deno.test("count at an old revision is derived from the changes since, without scanning the whole range", () => {
   const store = newStore();
   for (let batch = 0; batch < 20; batch++) {
     store.apply(txn(...Array.from({ length: 1_000 }, (_, at) => put(`k/${batch}/${at}`))));

@@ -35,11 +35,11 @@ const ALL = [
   `6: delete ${B}`,
 ];
 
-Deno.test("every revision has its events, in the order of the keys", () => {
+Deno.test("eventsAt returns each revision's puts and deletes in key order", () => {
   assertEquals(story(machineOf(new Log()), 2), ALL);
 });
 
-Deno.test("after a restore every revision that is kept still tells what it changed (K8)", () => {
+Deno.test("eventsAt returns the same events after a snapshot restore (K8)", () => {
   const machine = machineOf(new Log());
   assertEquals(story(restored(snapshotBytes(machine)), 2), ALL);
 });
@@ -55,7 +55,7 @@ Deno.test("a deletion right after the compacted revision still has its event (K9
   assertEquals(story(restored(snapshotBytes(machine)), 4), [...ALL.slice(2), ...nothing]);
 });
 
-Deno.test("of what a revision ended, the values of the first MiB are read, and no more", () => {
+Deno.test("the events of one revision carry previous values only for about the first MiB", () => {
   const log = new Log();
   const machine = new KvStateMachine();
   const sizeBytes = 100_000;

@@ -34,7 +34,7 @@ const someQuestion: fc.Arbitrary<Question> = fc.record({
   descending: fc.boolean(),
 });
 
-Deno.test("every readable revision is what it was, in pages of any size and either direction", () => {
+Deno.test("paged reads of every uncompacted revision match a model, in either direction", () => {
   fc.assert(
     fc.property(fc.array(someStep, { maxLength: 60 }), someQuestion, (steps, question) => {
       const model = new ModelStore();
@@ -85,7 +85,7 @@ function pagesOf(machine: KvStateMachine, request: RangeRequest) {
   return records;
 }
 
-Deno.test("a revision before the compaction, or one to come, cannot be read", () => {
+Deno.test("reading a compacted or future revision throws", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 5; i++) log.commit(machine, put("a", `${i}`));
@@ -97,7 +97,7 @@ Deno.test("a revision before the compaction, or one to come, cannot be read", ()
   }
 });
 
-Deno.test("compaction is refused twice and ahead of time, with the revision that matters", () => {
+Deno.test("compact refuses an already compacted or future revision, and reports the bounding revision", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 5; i++) log.commit(machine, put("a", `${i}`));
@@ -110,7 +110,7 @@ Deno.test("compaction is refused twice and ahead of time, with the revision that
   assertEquals(machine.revision, 6);
 });
 
-Deno.test("what was compacted is swept a little with each entry, until nothing is left", () => {
+Deno.test("compacted history is freed incrementally by later log entries", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 1_000; i++) log.commit(machine, put("a", `${i}`));
@@ -125,7 +125,7 @@ Deno.test("what was compacted is swept a little with each entry, until nothing i
   assertEquals(machine.get(keyOf("a"))?.value, bytesOfText("999"));
 });
 
-Deno.test("what is left to sweep survives a restart, and replicas stay equal", () => {
+Deno.test("a replica restored midway through freeing compacted history stays identical to its source", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 500; i++) {
@@ -155,7 +155,7 @@ Deno.test("a view keeps its history after a later compaction", () => {
   }
 });
 
-Deno.test("keys only: values stay away, and count for nothing in the page's size", () => {
+Deno.test("a keysOnly range omits values, and does not count them toward bytesMax", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (const key of ["a", "b"]) log.commit(machine, put(key, "x".repeat(5_000)));
@@ -166,7 +166,7 @@ Deno.test("keys only: values stay away, and count for nothing in the page's size
   ]);
 });
 
-Deno.test("a page of an old revision ends after a limited number of keys, however few it returns", () => {
+Deno.test("a page at an old revision scans a bounded number of keys, even if it returns none", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   log.commit(machine, put("z", "old"));

@@ -19,7 +19,7 @@ const WAYS: readonly {
   readonly name: string;
   readonly via: (machine: KvStateMachine) => KvStateMachine;
 }[] = [
-  { name: "in one life", via: (machine) => machine },
+  { name: "without a restart", via: (machine) => machine },
   { name: "across a snapshot", via: (machine) => restored(snapshotBytes(machine)) },
 ];
 
@@ -40,7 +40,7 @@ function isReplay(result: CommandResult): boolean {
 }
 
 for (const { name, via } of WAYS) {
-  Deno.test(`a command of any kind sent twice under a key has one effect, ${name}`, () => {
+  Deno.test(`any command sent twice with the same idempotency key is applied once, ${name}`, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     log.commit(machine, put("a", "1"), put("b", "2"));
@@ -60,7 +60,7 @@ for (const { name, via } of WAYS) {
     assertEquals([machine.revision, machine.leaseIds(0, 9)], [before, []]);
   });
 
-  Deno.test(`a key stands for one request, and another under it changes nothing, ${name}`, () => {
+  Deno.test(`reusing an idempotency key for a different request is refused, ${name}`, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     log.apply(machine, increment("key"));
@@ -72,7 +72,7 @@ for (const { name, via } of WAYS) {
     assertEquals(valueIn(log.apply(machine, increment("key"))), 1n);
   });
 
-  Deno.test(`a number of a session stands for one request, ${name}`, () => {
+  Deno.test(`reusing a session sequence number for a different request is refused, ${name}`, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     const once = { session: log.open(machine), sequence: 1 };
@@ -82,7 +82,7 @@ for (const { name, via } of WAYS) {
     assertEquals(valueIn(log.apply(machine, { ...increment(""), once })), 1n);
   });
 
-  Deno.test(`what was refused stays refused under its key, ${name}`, () => {
+  Deno.test(`a refused request replays its refusal when retried with the same idempotency key, ${name}`, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     const operations: Operation[] = [{ kind: "increment", key: keyOf("n"), delta: -1n, min: 0n }];
@@ -96,7 +96,7 @@ for (const { name, via } of WAYS) {
     assertEquals(valueIn(log.apply(machine, other)), 0n);
   });
 
-  Deno.test(`a key is remembered for a day of replicated time from its first answer, ${name}`, () => {
+  Deno.test(`an idempotency key expires one day of replicated time after its first use, ${name}`, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     log.apply(machine, increment("key"));
@@ -110,23 +110,27 @@ for (const { name, via } of WAYS) {
     assertEquals(isReplay(log.apply(machine, increment("key"))), true);
   });
 
-  Deno.test(`the last 65,536 keys are remembered, the oldest goes first, ${name}`, heavy, () => {
-    const log = new Log();
-    let machine = new KvStateMachine();
-    const max = LIMITS.idempotencyKeysMax;
-    for (let i = 0; i < max; i++) log.apply(machine, increment(`key-${i}`));
-    // A repetition does not make a key younger.
-    assertEquals(isReplay(log.apply(machine, increment("key-0"))), true);
-    log.apply(machine, increment("one-more"));
-    machine = via(machine);
-    assertEquals(isReplay(log.apply(machine, increment("key-1"))), true);
-    assertEquals(valueIn(log.apply(machine, increment("key-0"))), BigInt(max) + 2n);
-    assertEquals(isReplay(log.apply(machine, increment("key-2"))), true);
-    assertEquals(isReplay(log.apply(machine, increment("key-1"))), false);
-  });
+  Deno.test(
+    `only the last 65,536 idempotency keys are kept, and the oldest is evicted first, ${name}`,
+    heavy,
+    () => {
+      const log = new Log();
+      let machine = new KvStateMachine();
+      const max = LIMITS.idempotencyKeysMax;
+      for (let i = 0; i < max; i++) log.apply(machine, increment(`key-${i}`));
+      // A repetition does not make a key younger.
+      assertEquals(isReplay(log.apply(machine, increment("key-0"))), true);
+      log.apply(machine, increment("one-more"));
+      machine = via(machine);
+      assertEquals(isReplay(log.apply(machine, increment("key-1"))), true);
+      assertEquals(valueIn(log.apply(machine, increment("key-0"))), BigInt(max) + 2n);
+      assertEquals(isReplay(log.apply(machine, increment("key-2"))), true);
+      assertEquals(isReplay(log.apply(machine, increment("key-1"))), false);
+    },
+  );
 }
 
-Deno.test("large answers push the oldest keys out, never the one in use", () => {
+Deno.test("large cached results evict the oldest idempotency keys, never the newest", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   log.commit(machine, put("a", "v".repeat(1_000_000)));

@@ -3,7 +3,7 @@ import type { Key } from "@raftkv/core/kv";
 import fc from "fast-check";
 import { KeySet } from "../../../core/kv/commands/key_set.ts";
 
-Deno.test("a set of keys has what was added to it and nothing else, as the language's own", () => {
+Deno.test("KeySet behaves like the built-in Set", () => {
   const someKey = fc.string({ unit: fc.constantFrom("a", "b", "\0", "\xff"), maxLength: 5 });
   fc.assert(
     fc.property(fc.array(someKey, { maxLength: 200 }), someKey, (added, asked) => {
@@ -21,7 +21,7 @@ Deno.test("a set of keys has what was added to it and nothing else, as the langu
   );
 });
 
-Deno.test("no key of a store becomes one of V8's names, which each full collection goes through", async () => {
+Deno.test("stored keys do not become V8 internalized strings, which would slow down full GCs", async () => {
   const script = new URL("./interned_keys.ts", import.meta.url).href;
   const flags = "--v8-flags=--allow-natives-syntax,--expose-gc";
   const command = new Deno.Command(Deno.execPath(), {

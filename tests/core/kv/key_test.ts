@@ -16,7 +16,7 @@ Deno.test("bytes survive the conversion to a key and back, and keep their order"
   }
 });
 
-Deno.test("the end of a prefix parts the keys that begin with it from those beyond", () => {
+Deno.test("prefixEnd is an exclusive upper bound of exactly the keys with that prefix", () => {
   for (const prefix of shortStrings()) {
     const end = prefixEnd(keyOf(prefix));
     if (end !== null) assertEquals(keyFromBytes(keyToBytes(end)), end);
@@ -28,7 +28,7 @@ Deno.test("the end of a prefix parts the keys that begin with it from those beyo
   }
 });
 
-Deno.test("nothing lies between a key and the key after it", () => {
+Deno.test("no key sorts between a key and keyAfter(key)", () => {
   for (const a of shortStrings()) {
     const key = keyOf(a);
     assert(key < keyAfter(key));

@@ -36,7 +36,7 @@ function refusal(reason: Extract<CommandResult, { kind: "refused" }>["reason"]):
   return { kind: "refused", reason };
 }
 
-Deno.test("a lease ends its keys at one revision when its time is over, and not before", () => {
+Deno.test("an expiring lease deletes all its keys in one revision, exactly at its TTL", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const lease = grant(machine, log, 10_000);
@@ -68,7 +68,7 @@ Deno.test("no command sees an expired value", () => {
   assertEquals(result.results, [{ kind: "put", createRevision: 4, modRevision: 4, version: 1 }]);
 });
 
-Deno.test("a keep-alive gives the whole time again, and none after the end", () => {
+Deno.test("a keep-alive resets a lease's full TTL, and is refused after expiry or revocation", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const lease = grant(machine, log, 10_000);
@@ -92,7 +92,7 @@ Deno.test("a keep-alive gives the whole time again, and none after the end", () 
   );
 });
 
-Deno.test("a lease is revoked with its keys, and nothing is put with it any more", () => {
+Deno.test("revoking a lease deletes its keys, and later puts with it are refused", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const lease = grant(machine, log, 10_000);
@@ -108,7 +108,7 @@ Deno.test("a lease is revoked with its keys, and nothing is put with it any more
   assertEquals([machine.size, machine.revision], [0, 3]);
 });
 
-Deno.test("a key leaves its lease when it is overwritten, moved or deleted", () => {
+Deno.test("a key is detached from its lease when it is overwritten, given another lease or deleted", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const [first, second] = [grant(machine, log, 1_000), grant(machine, log, 9_000)];
@@ -121,7 +121,7 @@ Deno.test("a key leaves its lease when it is overwritten, moved or deleted", () 
   assertEquals(machine.range(EVERYTHING).records.map(({ key }) => key), [keyOf("a"), keyOf("b")]);
 });
 
-Deno.test("a lease made for one key goes with it, and is joined by no other", () => {
+Deno.test("the implicit lease of a put with a TTL ends when that key is overwritten, and accepts no other key", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const { results: [one] } = log.commit(machine, putWith("a", { ttlMs: 1_000 }));
@@ -140,7 +140,7 @@ Deno.test("a lease made for one key goes with it, and is joined by no other", ()
   assertEquals(machine.size, 1);
 });
 
-Deno.test("an increment leaves a counter on its lease", () => {
+Deno.test("an increment keeps the key's lease", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const value = bytesOfText("1");
@@ -154,7 +154,7 @@ Deno.test("an increment leaves a counter on its lease", () => {
   assertEquals(machine.get(keyOf("n")), undefined);
 });
 
-Deno.test("a refused commit grants nothing and takes no id", () => {
+Deno.test("a refused transaction with a TTL put creates no lease and uses up no lease id", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   log.commit(machine, put("s", "text"));
@@ -168,7 +168,7 @@ Deno.test("a refused commit grants nothing and takes no id", () => {
   assertEquals(grant(machine, log, 1_000), 1);
 });
 
-Deno.test("ids are chosen or given, from 1 to 2^53 - 1, and never two alike", () => {
+Deno.test("lease ids are assigned or caller-chosen, up to 2^53 - 1, and never duplicated", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const large = Number.MAX_SAFE_INTEGER;
@@ -182,7 +182,7 @@ Deno.test("ids are chosen or given, from 1 to 2^53 - 1, and never two alike", ()
   assertEquals(machine.leaseIds(large, 1), []);
 });
 
-Deno.test("a lease takes as many keys as may end in one step, and no more", () => {
+Deno.test("a lease holds at most 4,096 keys, and refuses more with lease_full", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const lease = grant(machine, log, 1_000);
@@ -209,7 +209,7 @@ Deno.test("very many keys that expire at once are deleted in several steps, the 
   assertEquals(machine.size, 0);
 });
 
-Deno.test("no leader's clock ends a lease early or keeps it alive; only time within a term counts", () => {
+Deno.test("lease expiry counts only time elapsed within a term, so leaders' clock offsets do not affect it", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   log.timeMs = 1_000_000_000;
@@ -248,7 +248,7 @@ const someStep = fc.oneof(
   fc.record({ do: fc.constant("restart" as const) }),
 );
 
-Deno.test("leases do what a list of deadlines does, through restarts", () => {
+Deno.test("random lease operations match a simple model, across snapshot restores", () => {
   fc.assert(
     fc.property(fc.array(someStep, { maxLength: 60 }), (steps) => {
       let machine = new KvStateMachine();

@@ -16,22 +16,26 @@ import { heavy } from "../../support/heavy.ts";
 
 for (const name of LIMIT_NAMES) {
   const version = STATE_VERSIONS.latest;
-  Deno.test(`version ${version} restores a state below, at and above the limit of ${name}`, () => {
+  Deno.test(`a version ${version} store refuses only commands above the limit on ${name}, and its snapshot still restores`, () => {
     checkLimit(name, version);
   });
 }
 
-Deno.test("a state is restored whichever limits it combines", heavy, () => {
-  checkCombinedLimits({ seed: 1, numRuns: 6 });
-});
+Deno.test(
+  "states built from random combinations of limit-sized commands restore from their snapshots",
+  heavy,
+  () => {
+    checkCombinedLimits({ seed: 1, numRuns: 6 });
+  },
+);
 
-Deno.test("a frame has at most one large reply of a session", heavy, () => {
+Deno.test("a snapshot frame holds at most one of a session's large cached replies", heavy, () => {
   const store = new Subject(STATE_VERSIONS.latest);
   cacheLargestReplies(store, 3);
   assertLess(store.restart(), FRAME_BYTES + REPLY_BYTES_MAX);
 });
 
-Deno.test("the times of a long history are in frames of the usual size", () => {
+Deno.test("a snapshot splits a long history's revision timestamps into normal-sized frames", () => {
   const marks = Array.from({ length: 50_000 }, (_, at) => ({ revision: at, timeMs: at * 60_000 }));
   const state = { ...emptyState(), version: STATE_VERSIONS.latest, resumeFloor: 1, marks };
   const frames = [...snapshotOf(state)];
@@ -39,7 +43,7 @@ Deno.test("the times of a long history are in frames of the usual size", () => {
   assertEquals(snapshotBytes(restored(joined(frames))), joined(frames));
 });
 
-Deno.test("a verifier refuses each flipped bit for the reason that a restorer gives", () => {
+Deno.test("the snapshot verifier and restorer reject each flipped bit with the same error", () => {
   const store = new Subject(STATE_VERSIONS.latest);
   for (const once of [{ session: store.session, sequence: 2 }, { idempotencyKey: "k" }]) {
     store.apply({ kind: "commit", once, operations: [{ ...put("a", "1"), ttlMs: 5 }] });

@@ -17,7 +17,7 @@ const KEYS = ["a", "a\0", "a\0\0", "a\0\0b", "ab", "b", "b\xff"].map((text) =>
   keyFromBytes(Uint8Array.from(text, (char) => char.charCodeAt(0)))
 );
 
-Deno.test("the history of keys with hundreds of versions equals a simple list, also while it is swept", () => {
+Deno.test("History matches a simple list for keys with hundreds of versions, also while old ones are dropped", () => {
   const random = pcg32(3);
   const past = new Written();
   for (let round = 0; round < 6; round++) {
@@ -28,7 +28,7 @@ Deno.test("the history of keys with hundreds of versions equals a simple list, a
   }
 });
 
-Deno.test("a view of a long history does not change", () => {
+Deno.test("a view of a long history is unaffected by later writes and drops", () => {
   const past = new Written();
   const key = KEYS[3] as Key;
   for (let i = 0; i < 300; i++) past.end(key);
@@ -40,7 +40,7 @@ Deno.test("a view of a long history does not change", () => {
   assertEquals(describe(view), shown);
 });
 
-Deno.test("a version that comes or goes copies one other on average, however many a key has", () => {
+Deno.test("adding or dropping a version of a key copies amortized O(1) other versions", () => {
   const past = new Written();
   const key = KEYS[0] as Key;
   for (let i = 0; i < 1_000; i++) past.end(key);

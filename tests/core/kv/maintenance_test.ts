@@ -18,7 +18,7 @@ function settle(machine: KvStateMachine, log: Log): number {
   }
 }
 
-Deno.test("a leader compacts what is older than the policy keeps, and only that", () => {
+Deno.test("a leader compacts exactly the revisions older than ageMsMax", () => {
   const machine = new KvStateMachine(policy({ ageMsMax: 10 * MINUTE_MS }));
   const log = new Log();
   for (let minute = 0; minute < 30; minute++) {
@@ -36,7 +36,7 @@ Deno.test("a leader compacts what is older than the policy keeps, and only that"
   assertEquals(machine.pastSize, 0);
 });
 
-Deno.test("a leader compacts what is more than the policy keeps, a tenth at a time", () => {
+Deno.test("a leader compacts revisions beyond revisionsMax in batches of about a tenth", () => {
   const machine = new KvStateMachine(policy({ revisionsMax: 100 }));
   const log = new Log();
   let entries = 0;
@@ -49,7 +49,7 @@ Deno.test("a leader compacts what is more than the policy keeps, a tenth at a ti
   assert(entries > 50 && entries < 200);
 });
 
-Deno.test("a leader compacts the older half of a history that is larger than the policy allows", () => {
+Deno.test("a leader compacts the older half of the history once it exceeds bytesMax", () => {
   const machine = new KvStateMachine(policy({ bytesMax: 50_000 }));
   const log = new Log();
   for (let i = 0; i < 200; i++) {
@@ -60,7 +60,7 @@ Deno.test("a leader compacts the older half of a history that is larger than the
   assert(machine.pastSize >= 20);
 });
 
-Deno.test("nothing due, nothing proposed", () => {
+Deno.test("maintenance proposes nothing when no compaction is due", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   assertEquals(settle(machine, log), 0);

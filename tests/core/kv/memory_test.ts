@@ -32,7 +32,7 @@ function storeAfter(...commands: Command[]): [KvStateMachine, Log] {
 }
 
 Deno.test(
-  "every part counts at least its real memory, and at most twice as much",
+  "each part of the store is accounted at between one and two times its measured memory",
   heavy,
   async () => {
     const args = [
@@ -56,7 +56,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a store that is restored after every entry counts, evicts and answers like one that is not",
+  "restoring from a snapshot after every entry changes neither results nor memory accounting",
   heavy,
   () => {
     const once = fc.oneof(
@@ -103,7 +103,7 @@ Deno.test(
   },
 );
 
-Deno.test("replies count their keys and values before version 3, and their memory from then on", () => {
+Deno.test("cached replies are sized by key and value bytes before version 3, and by memory use from then on", () => {
   const keepsFirst = (...commands: Command[]) => {
     const [machine, log] = storeAfter(...commands);
     log.commit(machine, put("k", "v".repeat(LIMITS.idempotencyBytesMax / 64 - 16)));
@@ -113,7 +113,7 @@ Deno.test("replies count their keys and values before version 3, and their memor
   assertEquals([keepsFirst(), keepsFirst(VERSION_3)], [true, false]);
 });
 
-Deno.test("a session above its share drops its oldest replies, and executes no request twice", () => {
+Deno.test("a session over its memory share drops its oldest cached replies, and refuses their retries", () => {
   const [machine, log] = storeAfter(VERSION_3, quotaOf(1_000_000));
   const [other, session] = [log.open(machine), log.open(machine)];
   log.send(machine, other, 1);
@@ -132,7 +132,7 @@ Deno.test("a session above its share drops its oldest replies, and executes no r
   }
 });
 
-Deno.test("replies yield to a quota that shrinks", () => {
+Deno.test("lowering the quota evicts cached replies", () => {
   const [machine, log] = storeAfter(VERSION_3);
   log.commit(machine, put("k", "v".repeat(10_000)));
   for (let at = 0; at < 50; at++) {
@@ -159,7 +159,7 @@ Deno.test("no write grows the store by more than the leader reserves for it", ()
   }
 });
 
-Deno.test("from version 3 on, sweeping keeps up with large writes", () => {
+Deno.test("from version 3 on, compacted history is freed faster than large writes add to it", () => {
   const [machine, log] = storeAfter(VERSION_3);
   const write = () =>
     log.commit(machine, ...Array.from({ length: 128 }, (_, at) => put(`${at}`, "")));
@@ -169,7 +169,7 @@ Deno.test("from version 3 on, sweeping keeps up with large writes", () => {
   assertEquals(machine.pastSize, 12 * 128);
 });
 
-Deno.test("neither a full store nor a full disk refuses a write that was already applied", () => {
+Deno.test("a retry of an already applied write is admitted even if the store or the disk is full", () => {
   const [machine, log] = storeAfter({ kind: "open_session" }, {
     kind: "commit",
     operations: [put("full", "v")],
@@ -184,7 +184,7 @@ Deno.test("neither a full store nor a full disk refuses a write that was already
   }
 });
 
-Deno.test("one cached reply that is as large as the quota leaves room for writes", () => {
+Deno.test("a cached reply larger than the quota does not block writes", () => {
   const large: Command = { kind: "commit", operations: [put("k", "v".repeat(100_000))] };
   const removal: Command = { kind: "commit", operations: [del("k")] };
   const cached = read({ idempotencyKey: "a" });

@@ -30,32 +30,36 @@ function filled(): EtcdReader {
   return machine.view();
 }
 
-Deno.test("pages hold the same records, with any order, limit, filter and revision", heavy, () => {
-  const reader = filled();
-  const filter = { modMin: 10, modMax: 22, createMin: 0, createMax: Infinity };
-  const fields = fc.record<Partial<EtcdRange>>({
-    revision: fc.constantFrom(0, 20),
-    limit: fc.constantFrom(0, 5, 1_024, 1_300, KEYS, KEYS + 1),
-    sortTarget: fc.constantFrom("key", "key", "mod", "value"),
-    sortOrder: fc.constantFrom("none", "ascend", "descend"),
-    keysOnly: fc.boolean(),
-    filter: fc.constantFrom(null, filter, { ...filter, modMin: 99 }),
-  });
-  const summaryOf = (records: readonly { key: string; value: Uint8Array }[]) =>
-    records.map(({ key, value }) => `${key}=${value}`).join(" ");
-  for (const each of fc.sample(fields, { seed: 1, numRuns: 120 })) {
-    const asked = range(under("k/"), each);
-    const whole = finishSteps(readEtcdRange(reader, asked));
-    const { pages, count, more } = finishSteps(pagingReader(2)(reader, asked));
-    assertEquals(
-      [count, more, summaryOf([...pages!.read()].flat())],
-      [whole.count, whole.more, summaryOf(whole.records)],
-      JSON.stringify(each),
-    );
-  }
-});
+Deno.test(
+  "a paged etcd range returns the same records as an unpaged one, for any sort, limit, filter and revision",
+  heavy,
+  () => {
+    const reader = filled();
+    const filter = { modMin: 10, modMax: 22, createMin: 0, createMax: Infinity };
+    const fields = fc.record<Partial<EtcdRange>>({
+      revision: fc.constantFrom(0, 20),
+      limit: fc.constantFrom(0, 5, 1_024, 1_300, KEYS, KEYS + 1),
+      sortTarget: fc.constantFrom("key", "key", "mod", "value"),
+      sortOrder: fc.constantFrom("none", "ascend", "descend"),
+      keysOnly: fc.boolean(),
+      filter: fc.constantFrom(null, filter, { ...filter, modMin: 99 }),
+    });
+    const summaryOf = (records: readonly { key: string; value: Uint8Array }[]) =>
+      records.map(({ key, value }) => `${key}=${value}`).join(" ");
+    for (const each of fc.sample(fields, { seed: 1, numRuns: 120 })) {
+      const asked = range(under("k/"), each);
+      const whole = finishSteps(readEtcdRange(reader, asked));
+      const { pages, count, more } = finishSteps(pagingReader(2)(reader, asked));
+      assertEquals(
+        [count, more, summaryOf([...pages!.read()].flat())],
+        [whole.count, whole.more, summaryOf(whole.records)],
+        JSON.stringify(each),
+      );
+    }
+  },
+);
 
-Deno.test("the ranges of one request keep only so many records together", () => {
+Deno.test("the ranges of one request share a budget of records in memory, and larger ones are paged", () => {
   const [reader, read] = [filled(), pagingReader(1_000)];
   const results = [600, 600, 400, 1].map((limit) =>
     finishSteps(read(reader, range(under("k/"), { limit })))
@@ -65,7 +69,7 @@ Deno.test("the ranges of one request keep only so many records together", () => 
   assert([...pages!.read()].every(({ length }) => length <= pages!.heldCount && length < KEYS));
 });
 
-Deno.test("a request keeps one sorted range, and does not sort that again", () => {
+Deno.test("a request caches only its most recently sorted range, and rereads it without sorting", () => {
   const [reader, read] = [filled(), pagingReader(0)];
   const [first, second] = [1, 2].map(() =>
     finishSteps(read(reader, range(under("k/"), { sortTarget: "mod" }))).pages!

@@ -42,7 +42,7 @@ function assertSame(reader: RecordReader, model: ReadonlyMap<Key, number>, rando
 }
 
 Deno.test(
-  "the table and its views answer as sorted lists do, through growth and decline",
+  "RecordTable and its views match a sorted list through random writes and deletes",
   heavy,
   () => {
     const random = pcg32(1);
@@ -74,7 +74,7 @@ Deno.test(
   },
 );
 
-Deno.test("a page that joins the one before it leaves that page as a view has it", () => {
+Deno.test("merging a page into the previous one does not change an existing view", () => {
   const table = new RecordTable(new Arena());
   const keys = Array.from({ length: 400 }, (_, number) => `${1_000 + number}` as Key);
   for (const key of keys) write(table, key, 1);
@@ -91,7 +91,7 @@ Deno.test("a page that joins the one before it leaves that page as a view has it
 });
 
 Deno.test(
-  "the heap of a store grows by a few bytes for each key, in whatever order they come",
+  "a store uses under 48 bytes of JavaScript heap per key, for any insertion order",
   heavy,
   async () => {
     const script = import.meta.resolve("./measure_heap.ts");

@@ -83,7 +83,7 @@ const ANY_WRITES = fc.array(
 );
 
 Deno.test(
-  "a watch resumes if and only if it has no compacted event after its first revision",
+  "a watch resumes from a compacted revision only if that loses none of its events",
   heavy,
   () => {
     fc.assert(
@@ -132,7 +132,7 @@ Deno.test(
   },
 );
 
-Deno.test("a watch of previous values resumes only with whole events", () => {
+Deno.test("a watch with prevKv does not resume at a compacted event whose previous value is gone", () => {
   const store = new Store();
   store.commit(put("changed", ""), put("deleted", ""));
   const revision = store.commit(put("changed", ""), del("deleted"), put("new", ""));
@@ -145,7 +145,7 @@ Deno.test("a watch of previous values resumes only with whole events", () => {
   assertEquals(resume(revision + 1), [[], [], []]);
 });
 
-Deno.test("the expiry of a key counts as its deletion", () => {
+Deno.test("a compacted lease expiry counts as a deletion when a watch resumes", () => {
   const store = new Store();
   store.apply({ kind: "lease_grant", lease: 7, ttlMs: 1_000 });
   store.commit({ ...put("k", ""), lease: 7 });
@@ -156,7 +156,7 @@ Deno.test("the expiry of a key counts as its deletion", () => {
   assertEquals(store.resume(oneKey("k"), revision + 1), ["delete k"]);
 });
 
-Deno.test("the key of a lock and a quiet prefix resume among more deletions than the table has", () => {
+Deno.test("watches on an unchanged key or prefix resume even after the table of compacted deletions overflows", () => {
   const store = new Store();
   const tenant = "application/tenants/7";
   const next = store.commit(put("lock/500h", ""), put(`${tenant}/config/a`, "")) + 1;
@@ -169,7 +169,7 @@ Deno.test("the key of a lock and a quiet prefix resume among more deletions than
   assertEquals(store.resume(prefix("lock/500h"), next), null);
 });
 
-Deno.test("a full table forgets no deletion, and invents no exact one", () => {
+Deno.test("a full CompactedDeletions table still covers every deletion, and its exact entries stay correct", () => {
   const tails = fc.sample(fc.string({ unit: fc.constantFrom("\0", "a", "b", "\xff") }), {
     seed: 1,
     numRuns: 8 * DELETED_RANGES_MAX,
@@ -194,7 +194,7 @@ Deno.test("a full table forgets no deletion, and invents no exact one", () => {
   }
 });
 
-Deno.test("a replica that restores a snapshot during the sweep gets the same table", () => {
+Deno.test("a replica restored midway through a compaction builds the same table of compacted deletions", () => {
   const [steady, restarted] = [new Store(), new Store()];
   for (const store of [steady, restarted]) {
     store.churn(2 * DELETED_RANGES_MAX, (index) => `${index}`.repeat(index % 50 === 0 ? 100 : 1));
@@ -208,7 +208,7 @@ Deno.test("a replica that restores a snapshot during the sweep gets the same tab
   assertEquals(snapshotBytes(steady.machine).subarray(-8).toHex(), "1ff054d84c3c5181");
 });
 
-Deno.test("a proof reads a large range in steps, as it was at the first one", () => {
+Deno.test("quietSpanOf scans a large range in steps, and ignores changes made after the first step", () => {
   const store = new Store();
   for (let index = 0; index < 3_000; index++) store.commit(put(`k${index}`, ""));
   const revision = store.commit(put("kz", ""));
@@ -240,7 +240,7 @@ for (const [name, raise] of Object.entries(RAISES)) {
   });
 }
 
-Deno.test("no watch resumes at a revision that an earlier version has compacted", () => {
+Deno.test("no watch resumes from a revision compacted before the upgrade to resumable watches", () => {
   const store = new Store(STATE_VERSIONS.machineVersions);
   store.compact();
   const floor = store.machine.compactRevision + 1;

@@ -21,7 +21,7 @@ function restored(slices: Iterable<Uint8Array>): KvStateMachine {
   return machine;
 }
 
-Deno.test("a time names the revision on its own side of a write, also after a snapshot", () => {
+Deno.test("revisionAt and timeOf map between times and revisions, also after a snapshot restore", () => {
   const { log, machine } = storeOf(STATE_VERSIONS.etcd);
   for (const timeMs of [5_000, 5_001, 9_000]) {
     log.timeMs = timeMs;
@@ -42,7 +42,7 @@ Deno.test("a time names the revision on its own side of a write, also after a sn
   ]);
 });
 
-Deno.test("dates count as history from version 4 on, and earlier states have none", () => {
+Deno.test("revision timestamps are stored and counted as history memory only from version 4 on", () => {
   const [before, after] = [STATE_VERSIONS.deadlines, STATE_VERSIONS.etcd].map((version) => {
     const { log, machine } = storeOf(version);
     for (let left = 10; left > 0; left--) log.commit(machine, put("a", "b"));
@@ -52,7 +52,7 @@ Deno.test("dates count as history from version 4 on, and earlier states have non
   assertEquals(before!.view().times.revisionAt(Infinity), undefined);
 });
 
-Deno.test("a quorum corrects the dates of a leader whose clock is wrong", () => {
+Deno.test("revision timestamps use the quorum's time when the leader's clock is wrong", () => {
   const { log, machine } = storeOf(STATE_VERSIONS.etcd);
   const dueAt = (timeMs: number) =>
     machine.maintenance({ term: 1, timeMs: log.timeMs, quorumTime: { timeMs, revision: 1 } });
@@ -62,7 +62,7 @@ Deno.test("a quorum corrects the dates of a leader whose clock is wrong", () => 
   assertEquals(machine.view().times.timeOf(revision), 7_200_000);
 });
 
-Deno.test("the dates are those of a plain list, through compactions, jumps and clocks that go back", () => {
+Deno.test("RevisionTimes matches a plain list across compactions and clocks that jump or go back", () => {
   const step = fc.record({
     writes: fc.constantFrom(0, 1, 2, 1_023, 1_024, 1_500),
     dateMs: fc.nat(20),
@@ -93,13 +93,13 @@ Deno.test("the dates are those of a plain list, through compactions, jumps and c
   );
 });
 
-Deno.test("a snapshot with more dates than revisions is refused", () => {
+Deno.test("a snapshot with more revision timestamps than revisions is rejected", () => {
   const times = RevisionTimes.upTo(2, [1, 2]);
   const state = { ...emptyState(), version: STATE_VERSIONS.etcd, times };
   assertThrows(() => restored(snapshotOf(state)), DecodeError, "Date is of no readable revision");
 });
 
-Deno.test("the changes of a key end where the history does, swept or not", () => {
+Deno.test("lastChange walks a key's changes back only as far as the compacted revision", () => {
   const { log, machine } = storeOf(STATE_VERSIONS.etcd);
   const others = Array.from({ length: 120 }, (_, at) => put(`${at}`, ""));
   for (const operation of [put("k", "2"), del("k"), put("k", "4"), put("k1", "5"), del("k")]) {

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { ByteReader, ByteWriter } from "@raftkv/core/codec";
 import { RollingHash } from "../../../core/kv/records/rolling_hash.ts";
 
-Deno.test("a digest tells apart bytes that differ in one bit, in length or in where they are cut", () => {
+Deno.test("RollingHash distinguishes inputs that differ in one bit, in length or in chunk boundaries", () => {
   const inputs: Uint8Array[][] = [[], [new Uint8Array()]];
   for (let size = 1; size <= 9; size++) {
     inputs.push([new Uint8Array(size)]);
@@ -18,13 +18,13 @@ Deno.test("a digest tells apart bytes that differ in one bit, in length or in wh
   assertEquals(new Set(digests).size, inputs.length);
 });
 
-Deno.test("a digest tells integers apart, also those that differ above 32 bits", () => {
+Deno.test("RollingHash distinguishes integers, including those that differ only above 32 bits", () => {
   const integers = Array.from({ length: 54 }, (_, power) => Math.min(2 ** power, 2 ** 53 - 1));
   const digests = integers.map((integer) => digestOf((digest) => digest.addInteger(integer)));
   assertEquals(new Set(digests).size, integers.length);
 });
 
-Deno.test("a hash that is written and read back continues as before", () => {
+Deno.test("a serialized and restored RollingHash continues with the same digest", () => {
   const digest = new RollingHash();
   digest.addInteger(7);
   const writer = new ByteWriter();
@@ -34,7 +34,7 @@ Deno.test("a hash that is written and read back continues as before", () => {
   assertEquals(moved.toString(), digest.toString());
 });
 
-Deno.test("bytes of every length and alignment have the digest that all releases give them", () => {
+Deno.test("RollingHash gives a fixed, known digest for inputs of every length and alignment", () => {
   const bytes = Uint8Array.from({ length: 4_200 }, (_, at) => at * at + (at >> 8));
   const digest = new RollingHash();
   for (let size = 0; size < 4_190; size++) {

@@ -10,12 +10,12 @@ const WAYS: readonly {
   readonly name: string;
   readonly via: (m: KvStateMachine) => KvStateMachine;
 }[] = [
-  { name: "in one life", via: (machine) => machine },
+  { name: "without a restart", via: (machine) => machine },
   { name: "across a snapshot", via: (machine) => restored(snapshotBytes(machine)) },
 ];
 
 for (const { name, via } of WAYS) {
-  Deno.test(`a repeated request gets the first answer and has no second effect, ${name}`, () => {
+  Deno.test(`a repeated request returns the cached result and is not applied again, ${name}`, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     const session = log.open(machine);
@@ -28,7 +28,7 @@ for (const { name, via } of WAYS) {
     assertEquals(machine.get(keyOf("n"))?.value, bytesOfText("2"));
   });
 
-  Deno.test(`the answers of the last 64 sequences are kept, and no older one, ${name}`, () => {
+  Deno.test(`a session caches the results of only its last 64 sequence numbers, ${name}`, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     const session = log.open(machine);
@@ -57,7 +57,7 @@ for (const { name, via } of WAYS) {
     assertEquals(machine.revision, 6);
   });
 
-  Deno.test(`a sequence that the window has passed never takes effect, ${name}`, () => {
+  Deno.test(`a sequence number 64 or more behind the newest is refused as session_expired, ${name}`, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     const session = log.open(machine);
@@ -113,7 +113,7 @@ for (const { name, via } of WAYS) {
   });
 }
 
-Deno.test("an unknown session never takes effect", () => {
+Deno.test("a request with an unknown session id is refused as session_expired", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   assertEquals(log.send(machine, 99, 1), EXPIRED);
@@ -121,7 +121,7 @@ Deno.test("an unknown session never takes effect", () => {
   assertEquals(machine.revision, 1);
 });
 
-Deno.test("an id is never given to a second session, not even after the first was forgotten", () => {
+Deno.test("session ids are never reused, even after sessions are evicted", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const ids = new Set<number>();
@@ -129,7 +129,7 @@ Deno.test("an id is never given to a second session, not even after the first wa
   assertEquals(ids.size, 10_000);
 });
 
-Deno.test("opening a session lets go of all that were idle for too long", () => {
+Deno.test("opening a session evicts all sessions that have been idle for over an hour", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 1_000; i++) log.open(machine);

@@ -33,7 +33,7 @@ function filled(log: Log, count = KEYS): KvStateMachine {
 
 const EVERYTHING: Operation = { kind: "delete_range", start: KEY_FIRST, end: null };
 
-Deno.test("what a compaction leaves to sweep goes 64 keys an entry, also of a single revision", () => {
+Deno.test("an ordinary log entry frees at most 64 compacted records, even within one revision", () => {
   const log = new Log();
   const machine = filled(log);
   log.commit(machine, EVERYTHING);
@@ -46,7 +46,7 @@ Deno.test("what a compaction leaves to sweep goes 64 keys an entry, also of a si
   }
 });
 
-Deno.test("a maintaining entry sweeps 1,024 keys at the most", () => {
+Deno.test("a maintain entry frees at most 1,024 compacted records", () => {
   const log = new Log();
   const machine = filled(log);
   log.commit(machine, EVERYTHING);
@@ -59,7 +59,7 @@ Deno.test("a maintaining entry sweeps 1,024 keys at the most", () => {
   }
 });
 
-Deno.test("a machine that is restored while a revision is partly swept has the same later states", () => {
+Deno.test("a state machine restored while a compacted revision is partly freed stays identical to its source", () => {
   const log = new Log();
   let machine = filled(log, 1_000);
   // Some of the keys live on in the revision that is swept, some were new in it, some ended.
@@ -79,7 +79,7 @@ Deno.test("a machine that is restored while a revision is partly swept has the s
   assertEquals(machine.pastSize, 0);
 });
 
-Deno.test("the answer to a commit has 2,048 records at the most, however small they are", () => {
+Deno.test("a transaction that would return more than 2,048 records is refused", () => {
   const log = new Log();
   const machine = filled(log);
   const range = (limit: number): Operation => ({
@@ -119,7 +119,7 @@ function longKeyAt(at: number): string {
   return String(at).padEnd(LIMITS.keyBytesMax, "k");
 }
 
-Deno.test("keys of the largest size are deleted 256 at once, and 256 hang on a lease", () => {
+Deno.test("a range delete and a lease are each limited to 256 keys of the maximum size", () => {
   const most = LIMITS.commitRangeKeyBytesMax / LIMITS.keyBytesMax;
   assertEquals([most, LIMITS.leaseKeyBytesMax / LIMITS.keyBytesMax], [256, 256]);
   const log = new Log();
@@ -148,7 +148,7 @@ Deno.test("keys of the largest size are deleted 256 at once, and 256 hang on a l
   assertEquals(apply(left).kind, "committed");
 });
 
-Deno.test("a watch visits a limited number of revisions and keys at once, however few events it finds", () => {
+Deno.test("one step of a watch cursor scans a bounded number of revisions, even if it finds no events", () => {
   const log = new Log();
   const machine = new KvStateMachine();
   for (let left = 1_000; left > 0; left--) log.commit(machine, put("other", "v"));
@@ -190,7 +190,7 @@ function copiedBytes(act: () => void): number {
   return bytes;
 }
 
-Deno.test("of values that are too many for an answer, or for a watch, only the first are copied", () => {
+Deno.test("previous values beyond the size limit of a response or a watch are not copied", () => {
   const log = new Log();
   const machine = new KvStateMachine();
   for (let at = 0; at < 12; at++) log.commit(machine, put(keyAt(at), "v".repeat(1_000_000)));
@@ -205,7 +205,7 @@ Deno.test("of values that are too many for an answer, or for a watch, only the f
   assert(told <= 2_000_000, `${told} bytes for a watch`);
 });
 
-Deno.test("one commit compares 4,096 keys and 4 MiB of values at the most, however it is nested", () => {
+Deno.test("a transaction compares at most 4,096 keys and 4 MiB of values, including nested transactions", () => {
   const log = new Log();
   const machine = filled(log);
   const value = (sizeBytes: number): Compare => ({
@@ -229,7 +229,7 @@ Deno.test("one commit compares 4,096 keys and 4 MiB of values at the most, howev
   assertEquals(apply(of(...Array.from({ length: 128 }, () => single))), "committed");
 });
 
-Deno.test("large values are compared where they lie", () => {
+Deno.test("comparing large values does not copy them", () => {
   const log = new Log();
   const machine = new KvStateMachine();
   for (let at = 0; at < 4; at++) log.commit(machine, put(keyAt(at), "v".repeat(1_000_000)));

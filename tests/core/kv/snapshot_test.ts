@@ -26,13 +26,13 @@ Deno.test("a restored machine has the same state and the same later results", ()
   assertEquals(snapshotBytes(twin), snapshotBytes(machine));
 });
 
-Deno.test("replicas in equal states write equal slices, however they came to them", () => {
+Deno.test("a restored replica writes the same snapshot chunks as its source", () => {
   const grown = busyMachine(2).machine;
   const installed = restored(snapshotBytes(grown));
   assertEquals([...installed.snapshot()], [...grown.snapshot()]);
 });
 
-Deno.test("a snapshot holds the moment it was taken, though it is written later", () => {
+Deno.test("a snapshot is unaffected by writes made while it is being serialized", () => {
   const { machine, log, session } = busyMachine(3);
   for (let sequence = 201; sequence <= 264; sequence++) log.send(machine, session, sequence);
   const before = snapshotBytes(machine);
@@ -50,7 +50,7 @@ Deno.test("a snapshot holds the moment it was taken, though it is written later"
   assertEquals(joined(slices), before);
 });
 
-Deno.test("slices are of about 64 KiB, whatever the values", () => {
+Deno.test("a snapshot chunk is at most about 64 KiB plus one value", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const value = new Uint8Array(300_000);
@@ -65,7 +65,7 @@ Deno.test("slices are of about 64 KiB, whatever the values", () => {
   assertEquals(restored(joined(slices)).range(EVERYTHING), machine.range(EVERYTHING));
 });
 
-Deno.test("a frame of small records has the one buffer that it was begun with", () => {
+Deno.test("snapshot frames of small records do not outgrow their initial buffer", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 400; i++) log.commit(machine, put(`k${i}`, "x".repeat(1_000)));
@@ -74,7 +74,7 @@ Deno.test("a frame of small records has the one buffer that it was begun with", 
   for (const { buffer } of slices) assert(buffer.byteLength < 70_000, `${buffer.byteLength}`);
 });
 
-Deno.test("a snapshot may arrive in slices of any size", heavy, () => {
+Deno.test("a snapshot restores from chunks of any size", heavy, () => {
   const { machine } = busyMachine(4);
   const bytes = snapshotBytes(machine);
   for (const size of [1, 2, 3, 7, 1_000, 65_535, 65_536, 1_048_576]) {
@@ -183,7 +183,7 @@ function busyMachine(seed: number): { machine: KvStateMachine; log: Log; session
   return { machine, log, session: sessions[0]! };
 }
 
-Deno.test("a store with a raised revision has its keys but no history, and so has its snapshot", () => {
+Deno.test("bumpRevision keeps the keys and drops the history, also in a later snapshot", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (const value of ["1", "2", "3"]) log.commit(machine, put("a", value));
@@ -199,7 +199,7 @@ Deno.test("a store with a raised revision has its keys but no history, and so ha
   assertEquals(machine.get(keyOf("a"), 1_000_000_005)?.version, 3);
 });
 
-Deno.test("a snapshot loads whose cached replies are larger than any record", () => {
+Deno.test("a snapshot restores even if its cached replies are larger than any record", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   log.commit(machine, put("a", "x".repeat(600_000)));

@@ -29,7 +29,7 @@ Deno.test("an empty store is at revision 1, and each commit takes one revision",
   assertEquals(machine.revision, 4);
 });
 
-Deno.test("a record counts its versions, and starts again after it was deleted", () => {
+Deno.test("a key's version rises with each put, and restarts at 1 after a deletion", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   log.commit(machine, put("a", "1"));
@@ -49,7 +49,7 @@ Deno.test("a record counts its versions, and starts again after it was deleted",
   assertEquals(log.commit(machine, put("a", "3")).results, [reborn]);
 });
 
-Deno.test("the store does what a plain map does, over random commits", () => {
+Deno.test("random transactions give the same results as a simple map model", () => {
   const draw = new Draw(pcg32(31));
   const machine = new KvStateMachine();
   const log = new Log();
@@ -66,7 +66,7 @@ Deno.test("the store does what a plain map does, over random commits", () => {
   }
 });
 
-Deno.test("a payload that is no command is refused, and changes nothing but the digest", () => {
+Deno.test("a malformed command payload is refused, and changes only the state hash", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   log.commit(machine, put("a", "1"));
@@ -81,7 +81,7 @@ Deno.test("a payload that is no command is refused, and changes nothing but the 
   assert(machine.stateHash !== hash);
 });
 
-Deno.test("an entry out of order, or one that is no command, breaks an invariant", () => {
+Deno.test("applying an out-of-order or no-op entry throws InvariantViolation", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const first = log.entry(encodeCommand({ kind: "open_session" }));
@@ -102,7 +102,7 @@ Deno.test("a record keeps its value when the entry's buffer is overwritten", () 
   assertEquals(machine.get(keyOf("a"))?.value, bytesOfText("value"));
 });
 
-Deno.test("a view shows its revision for as long as it is held", () => {
+Deno.test("a view keeps reading its own revision after later writes", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 500; i++) log.commit(machine, put(`k${i}`, "old"));
@@ -115,7 +115,7 @@ Deno.test("a view shows its revision for as long as it is held", () => {
   assertEquals(machine.get(keyOf("k1")), undefined);
 });
 
-Deno.test("pages of every size put together are the whole range", () => {
+Deno.test("range pages of any size concatenate to the full range", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 40; i++) log.commit(machine, put(`k${String(i).padStart(2, "0")}`, "12345"));
@@ -135,7 +135,7 @@ Deno.test("pages of every size put together are the whole range", () => {
   }
 });
 
-Deno.test("a page ends with the record that brings it to its size in bytes", () => {
+Deno.test("a range page ends with the record that reaches bytesMax", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (const key of ["a", "b", "c"]) log.commit(machine, put(key, "123456789"));
@@ -153,7 +153,7 @@ Deno.test("a cursor before the range's start does not widen the range", () => {
   assertEquals(page.records.map(({ key }) => key), [keyOf("b"), keyOf("c")]);
 });
 
-Deno.test("equal logs give equal hashes; a difference anywhere gives another", () => {
+Deno.test("equal logs give equal state hashes, and a different key, value or time changes the hash", () => {
   const run = (third: Operation, timeMs = 1_000) => {
     const machine = new KvStateMachine();
     const log = new Log();

@@ -20,7 +20,7 @@ function maintain(
   }
 }
 
-Deno.test("a leader gives a store its id once all members read that, without a revision", () => {
+Deno.test("the leader assigns a store id once all members support it, without using a revision", () => {
   const [machine, log] = [new KvStateMachine(), new Log()];
   maintain(machine, { log, seed: 1, stateVersion: STATE_VERSIONS.storeId - 1 });
   assertEquals(restored(snapshotBytes(machine)).storeId, null);
@@ -29,7 +29,7 @@ Deno.test("a leader gives a store its id once all members read that, without a r
   assertEquals([restored(snapshotBytes(machine)).storeId, machine.revision], [machine.storeId, 1]);
 });
 
-Deno.test("the first id stays until a restore or a recovery clears it", () => {
+Deno.test("a store id cannot be overwritten, and is cleared by a restore or a recovery", () => {
   const [machine, log] = [new KvStateMachine(), new Log()];
   maintain(machine, { log, seed: 1 });
   const first = machine.storeId;
@@ -41,7 +41,7 @@ Deno.test("the first id stays until a restore or a recovery clears it", () => {
   assertNotEquals(machine.storeId ?? first, first);
 });
 
-Deno.test("from version 9 on, a restored store reuses no id of a lease that was granted after its backup", () => {
+Deno.test("from version 9 on, a restored store skips lease ids that may have been granted after its backup", () => {
   const { resumableWatches, logHistory } = STATE_VERSIONS;
   for (const [stateVersion, expected] of [[resumableWatches, 1], [logHistory, 1_001]] as const) {
     const log = new Log();

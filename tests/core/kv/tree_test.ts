@@ -13,7 +13,7 @@ class Twin {
   }
 }
 
-Deno.test("a tree answers as a sorted list does, through growth and decline", heavy, () => {
+Deno.test("Tree matches a sorted list through random inserts and deletes", heavy, () => {
   for (const keys of [5, 100, 3_000]) {
     const random = pcg32(keys);
     const tree = new Tree<number>();
@@ -27,7 +27,7 @@ Deno.test("a tree answers as a sorted list does, through growth and decline", he
   }
 });
 
-Deno.test("deleting a run of keys leaves all others, and leaves a view as it was", () => {
+Deno.test("deleteAll removes only the given keys, and does not change an existing view", () => {
   const random = pcg32(3);
   const tree = new Tree<number>();
   const twin = new Twin();
@@ -62,7 +62,7 @@ Deno.test("a view stays as it was taken, whatever is written to the tree later",
   }
 });
 
-Deno.test("a tree that has shrunk is searched like a small one", () => {
+Deno.test("a lookup takes few comparisons after most of a large tree is deleted", () => {
   // What was just looked up is taken out on a shorter way.
   for (const isLookedUp of [false, true]) {
     const tree = new Tree<number>();
@@ -86,29 +86,33 @@ Deno.test("a tree that has shrunk is searched like a small one", () => {
   }
 });
 
-Deno.test("a key that was read is written where it is by then", heavy, () => {
-  const random = pcg32(11);
-  const tree = new Tree<number>();
-  const twin = new Twin();
-  for (let round = 0; round < 400; round++) {
-    for (let number = 0; number < 300; number++) {
-      tree.set(key(number), round);
-      twin.pairs.set(key(number), round);
+Deno.test(
+  "set after get finds the right leaf, even if deletions have merged leaves in between",
+  heavy,
+  () => {
+    const random = pcg32(11);
+    const tree = new Tree<number>();
+    const twin = new Twin();
+    for (let round = 0; round < 400; round++) {
+      for (let number = 0; number < 300; number++) {
+        tree.set(key(number), round);
+        twin.pairs.set(key(number), round);
+      }
+      const chosen = key(Math.floor(random() * 300));
+      tree.get(chosen);
+      // So many others go that leaves are joined.
+      for (let i = 0; i < 400; i++) {
+        const other = key(Math.floor(random() * 300));
+        if (other === chosen) continue;
+        tree.delete(other);
+        twin.pairs.delete(other);
+      }
+      tree.set(chosen, -1);
+      twin.pairs.set(chosen, -1);
+      assert(isSame(pairsOf(tree, KEY_FIRST), twin.pairsFrom(KEY_FIRST)));
     }
-    const chosen = key(Math.floor(random() * 300));
-    tree.get(chosen);
-    // So many others go that leaves are joined.
-    for (let i = 0; i < 400; i++) {
-      const other = key(Math.floor(random() * 300));
-      if (other === chosen) continue;
-      tree.delete(other);
-      twin.pairs.delete(other);
-    }
-    tree.set(chosen, -1);
-    twin.pairs.set(chosen, -1);
-    assert(isSame(pairsOf(tree, KEY_FIRST), twin.pairsFrom(KEY_FIRST)));
-  }
-});
+  },
+);
 
 Deno.test("keys set in ascending or descending order come out in order", () => {
   for (const step of [1, -1]) {
@@ -122,7 +126,7 @@ Deno.test("keys set in ascending or descending order come out in order", () => {
   }
 });
 
-Deno.test("a scan ends when its visitor has seen enough", () => {
+Deno.test("a scan stops when its callback returns false", () => {
   const tree = new Tree<number>();
   for (let i = 0; i < 1_000; i++) tree.set(key(i), i);
   for (const most of [1, 63, 64, 65, 500]) {

@@ -34,7 +34,7 @@ function apply(machine: KvStateMachine, log: Log, branches: TxnRequest) {
   return log.apply(machine, { kind: "commit", ...branches });
 }
 
-Deno.test("any commit does what it does to a plain map, or leaves no trace", heavy, () => {
+Deno.test("random transactions match a map model, and invalid ones change nothing", heavy, () => {
   fc.assert(
     fc.property(fc.array(someBranches, { minLength: 1, maxLength: 25 }), (commits) => {
       const model = new ModelStore();
@@ -61,7 +61,7 @@ Deno.test("any commit does what it does to a plain map, or leaves no trace", hea
   );
 });
 
-Deno.test("any commit comes back from its bytes", () => {
+Deno.test("any valid transaction round-trips through encodeCommand and decodeCommand", () => {
   fc.assert(fc.property(someBranches, (branches) => {
     fc.pre(validateTxn(branches) === null);
     const command: Command = { kind: "commit", ...branches };
@@ -69,7 +69,7 @@ Deno.test("any commit comes back from its bytes", () => {
   }));
 });
 
-Deno.test("a commit refused at any of its operations leaves the state as it was", () => {
+Deno.test("a transaction refused at any of its operations leaves the state unchanged", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   log.commit(machine, put("a", "1"), put("b", "2"), put("c", "3"));
@@ -85,7 +85,7 @@ Deno.test("a commit refused at any of its operations leaves the state as it was"
   }
 });
 
-Deno.test("a refused commit leaves nothing in memory", () => {
+Deno.test("a refused transaction leaks no arena memory", () => {
   const state = emptyState();
   executeTxn(state, { operations: [put("a", "1"), put("b", "2"), put("c", "3")] });
   const { liveBytes } = state.arena;
@@ -96,7 +96,7 @@ Deno.test("a refused commit leaves nothing in memory", () => {
   }
 });
 
-Deno.test("a commit that was refused in a session stays refused, however late a copy of it comes", () => {
+Deno.test("a transaction refused in a session stays refused on retry, even if it would now succeed", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const once = { session: log.open(machine), sequence: 1 };
@@ -114,7 +114,7 @@ Deno.test("a commit that was refused in a session stays refused, however late a 
   assertEquals(next.kind, "committed");
 });
 
-Deno.test("an increment is exact to the last of 64 bits, and refused beyond", () => {
+Deno.test("increment is exact over the signed 64-bit range, and refuses an overflow", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   const valueAfter = (delta: bigint) => {
@@ -133,7 +133,7 @@ Deno.test("an increment is exact to the last of 64 bits, and refused beyond", ()
   assertEquals(valueAfter(-(2n ** 63n) + 1n), -(2n ** 63n));
 });
 
-Deno.test("no way through a commit writes a key twice, but two ways may write it once each", () => {
+Deno.test("validateTxn rejects two writes of a key on one execution path, but allows one in each branch", () => {
   const range = (start: string, end: string | null): Operation => ({
     kind: "delete_range",
     start: keyOf(start),
@@ -176,7 +176,7 @@ Deno.test("no way through a commit writes a key twice, but two ways may write it
   assertEquals(validateTxn({ operations: [a], otherwise: [a] }), null);
 });
 
-Deno.test("operations are counted through all levels and both branches, and levels are bounded", () => {
+Deno.test("validateTxn counts operations across nesting and both branches, and limits the depth to 8", () => {
   const gets = (count: number): Operation[] =>
     Array.from({ length: count }, () => ({ kind: "get", key: keyOf("a") }));
   const inner: Operation = { kind: "commit", operations: gets(60), otherwise: gets(60) };
@@ -199,7 +199,7 @@ Deno.test("operations are counted through all levels and both branches, and leve
   assertEquals(validateTxn(levels(9)), "nested_too_deep");
 });
 
-Deno.test("a commit that would touch or answer too much is refused as a whole", () => {
+Deno.test("a transaction that touches too many keys or returns too many bytes is refused entirely", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 4_097; i++) {
@@ -224,7 +224,7 @@ Deno.test("a commit that would touch or answer too much is refused as a whole", 
   assertEquals(apply(machine, log, { operations: gets }), refused);
 });
 
-Deno.test("large answers push the least recently used sessions out, never the one in use", () => {
+Deno.test("large cached results evict the least recently used sessions, never the one in use", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   log.commit(machine, put("a", "v".repeat(1_000_000)));

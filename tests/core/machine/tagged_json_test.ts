@@ -9,7 +9,7 @@ function copyOf<State>(state: State): State {
   return readState(writeState(state, { isJsonOnly: false })) as State;
 }
 
-Deno.test("any state of the supported types comes back equal", () => {
+Deno.test("any state of the supported types round-trips through writeState and readState", () => {
   const state = fc.anything({
     key: fc.oneof(fc.constantFrom("$", "v", "__proto__", "1"), fc.string({ unit: "binary" })),
     withBigInt: true,
@@ -23,7 +23,7 @@ Deno.test("any state of the supported types comes back equal", () => {
   fc.assert(fc.property(state, isKept), { seed: 1, numRuns: 500 });
 });
 
-Deno.test("values that JSON changes come back, and those that look like tags", () => {
+Deno.test("values that plain JSON would alter, and objects that look like type tags, round-trip", () => {
   const values = [
     [-0, NaN, -Infinity, undefined, "\ud800", 2n ** 80n, Uint8Array.of(0, 255)],
     [{ $: "hole" }, { $: "Map", v: [] }, JSON.parse('{"__proto__":{"a":1}}')],
@@ -32,7 +32,7 @@ Deno.test("values that JSON changes come back, and those that look like tags", (
   assertEquals(copyOf(new Date(NaN)).getTime(), NaN);
 });
 
-Deno.test("an object stays one object, also in a cycle, and collections keep their order", () => {
+Deno.test("shared references, cycles and Map order survive a round-trip", () => {
   const job = { 2: new Date(0), id: "a", all: new Set<object>() };
   const copy = copyOf({
     queue: [job],
@@ -44,7 +44,7 @@ Deno.test("an object stays one object, also in a cycle, and collections keep the
   assert(same!.all.has(same!));
 });
 
-Deno.test("the text of a state is fixed, and is plain JSON where that keeps it", () => {
+Deno.test("writeState emits plain JSON where that is lossless, and a fixed tagged form otherwise", () => {
   const plain = { a: [1, "two", null, true], b: {} };
   const text = JSON.stringify(plain);
   assertEquals(writeState(plain, { isJsonOnly: false }), text);
@@ -75,13 +75,13 @@ const UNSAVABLE: readonly (readonly [unknown, string])[] = [
   [Object.assign(new Map(), { total: 1 }), "state is a Map with properties"],
 ];
 
-Deno.test("a value that would not come back equal is refused with its place", () => {
+Deno.test("writeState throws UnsavableValueError with the path of a value that cannot round-trip", () => {
   for (const [state, message] of UNSAVABLE) {
     assertThrows(() => writeState(state, { isJsonOnly: false }), UnsavableValueError, message);
   }
 });
 
-Deno.test("for an older release, only what JSON keeps is written", () => {
+Deno.test("with isJsonOnly, writeState rejects values that plain JSON cannot preserve", () => {
   const shared = { $: 1 };
   assertEquals(writeState([shared], { isJsonOnly: true }), '[{"$":1}]');
   for (const value of [[shared, shared], new Map(), new Set(), new Date(), 1n, undefined, NaN]) {
@@ -89,7 +89,7 @@ Deno.test("for an older release, only what JSON keeps is written", () => {
   }
 });
 
-Deno.test("a ring of any length comes back, through each kind of container", () => {
+Deno.test("a cycle of 10,000 links through Maps, Sets and arrays round-trips", () => {
   type Link = { next?: Map<number, Set<[Link]>> };
   const first: Link = {};
   let link = first;
@@ -104,7 +104,7 @@ Deno.test("a ring of any length comes back, through each kind of container", () 
   assertEquals([links.size, link === copy], [10_000, true]);
 });
 
-Deno.test("each snapshot of a large state finds shared objects and getters, and leaves no visible trace", () => {
+Deno.test("repeated writeState calls on a large state detect shared objects and getters, and add no properties", () => {
   const state = Array.from({ length: 10_100 }, (_, id) => id % 2 ? { id } : Object.freeze({ id }));
   const last = state.at(-1)!;
   assertEquals(writeState(state, { isJsonOnly: true }), JSON.stringify(state));

@@ -21,7 +21,7 @@ function waitMsMax(harness: RaftHarness): number {
 }
 
 // [E-10]
-Deno.test("a candidate that is refused a vote campaigns again soon, after longer delays each time", () => {
+Deno.test("a candidate whose vote request is rejected retries soon, with exponential backoff", () => {
   const harness = new RaftHarness({ size: 5, term: 3 });
   const waitsMs: number[] = [];
   for (let term = 4; term < 12; term++) {
@@ -40,7 +40,7 @@ Deno.test("a candidate that is refused a vote campaigns again soon, after longer
 });
 
 // [E-10]
-Deno.test("an election without a winner is repeated soon, until there is a leader", () => {
+Deno.test("a candidate that loses an election retries soon, and returns to the normal timeout once there is a leader", () => {
   const harness = voter();
   while (harness.node.role !== "pre_candidate") harness.wait(50);
   harness.receive("n2", preVote(4, true)).sync();
@@ -52,7 +52,7 @@ Deno.test("an election without a winner is repeated soon, until there is a leade
 });
 
 // [E-14]
-Deno.test("a candidate repeats its request when a voter that has not answered connects", () => {
+Deno.test("a candidate resends its vote request when a voter that has not responded connects", () => {
   const harness = voter();
   while (harness.node.role !== "pre_candidate") harness.wait(50);
   harness.receive("n2", preVote(4, true)).sync().quiet();
@@ -88,14 +88,14 @@ Deno.test("a pre-candidate repeats its request after a random delay when a voter
 });
 
 // [E-11]
-Deno.test("a broken link to the leader starts a pre-vote within a twentieth of a heartbeat", () => {
+Deno.test("a follower starts a pre-vote within 5 ms of losing its connection to the leader", () => {
   const harness = voter().receive("n2", heartbeat(3));
   harness.node.onPeerDown("n2" as NodeId);
   assertEquals(harness.wait(5).node.role, "pre_candidate");
 });
 
 // [E-11]
-Deno.test("a node campaigns soon after a broken link to the candidate that has the node's vote", () => {
+Deno.test("a follower starts a pre-vote soon after losing its connection to the candidate it voted for", () => {
   const harness = voter().receive("n2", voteRequest(4, [3, 2])).sync();
   harness.node.onPeerDown("n3" as NodeId);
   assertEquals(harness.wait(20).node.role, "follower");
@@ -104,14 +104,14 @@ Deno.test("a node campaigns soon after a broken link to the candidate that has t
 });
 
 // [E-11]
-Deno.test("a broken link to another node starts no pre-vote", () => {
+Deno.test("a follower starts no pre-vote after losing its connection to another follower", () => {
   const harness = voter().receive("n2", heartbeat(3));
   harness.node.onPeerDown("n3" as NodeId);
   assertEquals([harness.wait(900).node.role, harness.node.leaderId], ["follower", "n2" as NodeId]);
 });
 
 // [E-11]
-Deno.test("a false alarm is harmless: the pre-vote is refused, and the node follows its leader again", () => {
+Deno.test("a follower that wrongly suspects its leader has its pre-vote rejected and follows again in the same term", () => {
   const harness = voter().receive("n2", heartbeat(3));
   harness.node.onPeerDown("n2" as NodeId);
   harness.wait(100).receive("n3", preVote(3, false)).receive("n2", heartbeat(3));
@@ -130,7 +130,7 @@ function preCandidate(id: string): RaftHarness {
 }
 
 // [E-15]
-Deno.test("of two pre-candidates that ask each other, the one with the larger id becomes a follower", () => {
+Deno.test("of two competing pre-candidates with equal logs, the one with the larger id becomes a follower", () => {
   const later = preCandidate("n3").receive("n2", preVoteRequest(4, [3, 2]));
   assertEquals([later.node.role, later.take()], [
     "follower",
@@ -146,7 +146,7 @@ Deno.test("of two pre-candidates that ask each other, the one with the larger id
 });
 
 // [E-15]
-Deno.test("if their logs differ, the one with the older log becomes a follower", () => {
+Deno.test("of two competing pre-candidates, the one with the less up-to-date log becomes a follower", () => {
   assertEquals(preCandidate("n1").receive("n2", preVoteRequest(4, [4, 2])).node.role, "follower");
   const ahead = preCandidate("n3").receive("n2", preVoteRequest(4, [2, 2]));
   assertEquals([ahead.node.role, ahead.take()], [
@@ -156,13 +156,13 @@ Deno.test("if their logs differ, the one with the older log becomes a follower",
 });
 
 // [E-15]
-Deno.test("a pre-candidate stays one if the other node has no vote", () => {
+Deno.test("a pre-candidate does not yield to a pre-vote request from a non-voter", () => {
   const harness = preCandidate("n3").receive("n0", preVoteRequest(4, [9, 9]));
   assertEquals(harness.node.role, "pre_candidate");
 });
 
 // [E-15]
-Deno.test("a pre-candidate that became a follower campaigns again as soon as after an unanswered pre-vote", () => {
+Deno.test("a pre-candidate that yielded to another starts a new pre-vote within 400 ms", () => {
   const harness = preCandidate("n3").receive("n2", preVoteRequest(4, [3, 2]));
   assertLessOrEqual(waitMsMax(harness), 400);
   assertEquals(harness.wait(400).node.role, "pre_candidate");
@@ -176,7 +176,7 @@ function deposed(prepare: (harness: RaftHarness) => unknown = () => {}): RaftHar
 }
 
 // [E-22]
-Deno.test("a deposed leader campaigns one sync after its own, even if it has voted", () => {
+Deno.test("a deposed leader campaigns one disk sync time after persisting the new term, even if it has voted", () => {
   const voted = deposed().receive("n2", voteRequest(3, [1, 2])).syncOnce();
   for (const harness of [deposed(), voted]) {
     assertEquals(harness.wait(100).sync().wait(95).node.role, "follower");
@@ -185,7 +185,7 @@ Deno.test("a deposed leader campaigns one sync after its own, even if it has vot
 });
 
 // [E-22]
-Deno.test("a deposed leader waits for a successor that it has chosen or heard", () => {
+Deno.test("a deposed leader does not campaign early after a leadership transfer or a heartbeat from the new leader", () => {
   const chosen = deposed(({ node }) => node.transferLeadership("n2" as NodeId));
   for (const harness of [chosen, deposed().receive("n2", heartbeat(3))]) {
     assertEquals(harness.sync().wait(950).node.role, "follower");
@@ -193,7 +193,7 @@ Deno.test("a deposed leader waits for a successor that it has chosen or heard", 
 });
 
 // [E-23] [Q-9]
-Deno.test("a follower grants its own leader a pre-vote for a later term, unless its vote is leased", () => {
+Deno.test("a follower grants its own leader a pre-vote for a later term, unless a leader lease is active", () => {
   const ask = (from: string, term: number, timing = {}) => {
     const harness = new RaftHarness({ term: 3, timing }).receive("n2", heartbeat(3)).quiet();
     harness.receive(from, preVoteRequest(term, [0, 0]));

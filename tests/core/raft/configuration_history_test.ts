@@ -23,12 +23,12 @@ function history(): ConfigurationHistory {
 }
 
 // [M-1]
-Deno.test("the last configuration in the log applies, committed or not", () => {
+Deno.test("the latest configuration in the log is in effect, whether committed or not", () => {
   assertEquals(history().latest, place(7, of("b", "c")));
 });
 
 // [M-1]
-Deno.test("each index has the last configuration at or before it", () => {
+Deno.test("at(index) returns the last configuration at or before that index", () => {
   const each = history();
   assertEquals([0, 2].map((index) => each.at(at(index))), [of("a"), of("a")]);
   assertEquals([3, 6].map((index) => each.at(at(index))), [of("a", "b"), of("a", "b")]);
@@ -36,7 +36,7 @@ Deno.test("each index has the last configuration at or before it", () => {
 });
 
 // [M-1]
-Deno.test("after a truncation the configuration before it applies again", () => {
+Deno.test("truncating a configuration entry restores the previous configuration", () => {
   const cutAt = (index: number) => {
     const each = history();
     each.truncateFrom(at(index));
@@ -46,7 +46,7 @@ Deno.test("after a truncation the configuration before it applies again", () => 
 });
 
 // [M-1]
-Deno.test("the configuration before the log in memory survives any truncation", () => {
+Deno.test("truncation never removes the base configuration that precedes the in-memory log", () => {
   const each = new ConfigurationHistory(place(5, of("a")));
   each.append(place(6, of("b")));
   each.truncateFrom(at(6));
@@ -74,13 +74,13 @@ Deno.test("a removed member stays connected until its removal is committed", () 
 });
 
 // [M-9]
-Deno.test("a member with a new URL is connected there at once", () => {
+Deno.test("a member's new URL is used before the configuration is committed", () => {
   const each = new ConfigurationHistory(place(0, of("a")));
   each.append(place(1, configurationOf([{ id: id("a"), url: "http://new" }])));
   assertEquals(each.members(at(0)), [{ id: id("a"), url: "http://new" }]);
 });
 
-Deno.test("compaction keeps the configuration that applied at its index", () => {
+Deno.test("compaction keeps the configuration in effect at the compaction index", () => {
   const each = history();
   each.compact(at(5));
   assertEquals(each.at(at(5)), of("a", "b"));
@@ -96,6 +96,6 @@ Deno.test("a snapshot replaces all earlier configurations", () => {
   assertEquals(each.mayVote(id("b"), at(20)), false);
 });
 
-Deno.test("configurations follow each other in the log", () => {
+Deno.test("appending a configuration at an index that is not after the latest one violates an invariant", () => {
   assertThrows(() => history().append(place(7, of("z"))), InvariantViolation);
 });

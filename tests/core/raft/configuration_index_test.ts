@@ -43,7 +43,7 @@ Deno.test("a configuration keeps its index through a restart and a received snap
 });
 
 // [M-12]
-Deno.test("a leader records the index once every member reads it, and not before", () => {
+Deno.test("a leader stores the index in the configuration only once all members support that field", () => {
   let isRead = false;
   const harness = leader({ snapshot: snapshot([8, 1]), indexesConfigurations: () => isRead });
   assertEquals(addLearner(harness, 8), "appended");
@@ -54,7 +54,7 @@ Deno.test("a leader records the index once every member reads it, and not before
 });
 
 // [M-12]
-Deno.test("a leader that has not applied the version yet gives no old index to a new entry", () => {
+Deno.test("a new configuration gets its own index, even if the leader has not yet applied the cluster version for it", () => {
   const harness = leader({ snapshot: INDEXED });
   assertEquals(addLearner(harness, 8), "configuration_changed");
   assertEquals(addLearner(harness, 3), "appended");
@@ -62,7 +62,7 @@ Deno.test("a leader that has not applied the version yet gives no old index to a
 });
 
 // [M-12]
-Deno.test("without a recorded index, a refusal makes all members agree on a new one", () => {
+Deno.test("if no configuration index is stored, rejecting an expected index appends the configuration at a new index", () => {
   // A member with the entry in its log says 3, and one with a later snapshot says 9.
   for (const expectedIndex of [3, 9]) {
     const harness = leader({ snapshot: snapshot([8, 1]) });

@@ -33,7 +33,7 @@ function busy(): RaftHarness {
 }
 
 // [R-11]
-Deno.test("a write after a pause goes to every follower at once, and so does its commit", () => {
+Deno.test("after an idle period, a write and its commit index are sent to every follower at once", () => {
   const harness = write(busy().wait(DEFERRAL_MS).quiet());
   assertEquals(sent(harness), ["n2 append", "n3 append"]);
   harness.receive("n2", accepted(1, 3)).receive("n3", accepted(1, 3));
@@ -41,7 +41,7 @@ Deno.test("a write after a pause goes to every follower at once, and so does its
 });
 
 // [R-11]
-Deno.test("in a stream of writes, the follower outside the quorum gets several in one append", () => {
+Deno.test("under continuous writes, the follower not needed for the quorum gets several entries batched in one append", () => {
   const harness = busy();
   for (const index of [3, 4, 5]) write(harness).receive("n2", accepted(1, index));
   assertEquals(sent(harness), ["n2 append", "n2 append", "n2 append"]);
@@ -54,7 +54,7 @@ Deno.test("in a stream of writes, the follower outside the quorum gets several i
 });
 
 // [R-11]
-Deno.test("a follower that stalls delays a write by one deferral, and leaves the quorum", () => {
+Deno.test("if the quorum follower stalls, the deferred append to the other follower commits the write and they swap roles", () => {
   const harness = write(busy()).wait(DEFERRAL_MS).receive("n3", accepted(1, 3));
   assertEquals(harness.node.commitIndex, 3);
   write(harness.quiet()).receive("n3", accepted(1, 4)).quiet();
@@ -62,7 +62,7 @@ Deno.test("a follower that stalls delays a write by one deferral, and leaves the
 });
 
 // [R-11]
-Deno.test("nothing is deferred for a follower that serves reads", () => {
+Deno.test("appends are not deferred for a follower that serves reads", () => {
   const harness = read(busy(), "n3").receive("n2", heartbeatAnswer(1, 1)).quiet();
   assertEquals(sent(write(harness)), ["n2 append", "n3 append"]);
   harness.receive("n2", accepted(1, 3)).receive("n3", accepted(1, 3));
@@ -70,7 +70,7 @@ Deno.test("nothing is deferred for a follower that serves reads", () => {
 });
 
 // [Q-12]
-Deno.test("a round of reads that follows another asks only its quorum, and the others if that stalls", () => {
+Deno.test("a back-to-back read round sends heartbeats only to a quorum, and to the others if the quorum stalls", () => {
   const harness = read(idle());
   assertEquals(sent(harness), ["n2 heartbeat", "n3 heartbeat"]);
   read(harness.receive("n3", heartbeatAnswer(1, 1)));
@@ -83,7 +83,7 @@ Deno.test("a round of reads that follows another asks only its quorum, and the o
 });
 
 // [Q-12]
-Deno.test("a follower that is left out of every round still gets the regular heartbeats", () => {
+Deno.test("a follower left out of every read round still gets the regular heartbeats", () => {
   const harness = read(idle()).quiet();
   for (let round = 1; round <= 250; round++) {
     read(harness.receive("n3", heartbeatAnswer(1, round)).wait(1));

@@ -37,7 +37,7 @@ function successorOf(harness: RaftHarness): string | undefined {
 }
 
 // [T-3]
-Deno.test("a leader hands over to the nearest voter that it has timed, also after its restart", () => {
+Deno.test("a leader transfers leadership to the voter with the lowest measured round-trip time, even after a reconnect", () => {
   assertEquals(successorOf(leader({ n2: [2], n3: [30] })), "n2");
   assertEquals(successorOf(leader({ n3: [30] })), "n3");
   const harness = leader({ n2: [30], n3: [2] });
@@ -47,7 +47,7 @@ Deno.test("a leader hands over to the nearest voter that it has timed, also afte
 });
 
 // [T-3]
-Deno.test("a near voter that lacks entries takes over only if it keeps up", () => {
+Deno.test("a low-latency voter that lacks entries is chosen as the next leader only if it keeps up with replication", () => {
   const behind = (window?: number) => commit(leader({ n2: [30], n3: [2] }, window), 30);
   assertEquals(successorOf(behind()), "n3");
   assertEquals(successorOf(behind().wait(31)), "n2", "its disk hangs");
@@ -55,7 +55,7 @@ Deno.test("a near voter that lacks entries takes over only if it keeps up", () =
 });
 
 // [M-8]
-Deno.test("a leader that removes itself is followed by the nearest voter", () => {
+Deno.test("a leader that removes itself transfers leadership to the voter with the lowest round-trip time", () => {
   const harness = leader({ n2: [30], n3: [2] });
   harness.node.changeMembership({ add: [], promote: [], move: [], remove: ["n1" as NodeId] }, null);
   for (const index of [2, 3]) {
@@ -65,7 +65,7 @@ Deno.test("a leader that removes itself is followed by the nearest voter", () =>
 });
 
 // [C-6]
-Deno.test("a far follower learns of a commit before it acknowledges the entry, and only once", () => {
+Deno.test("a high-latency follower is sent the commit index before it acknowledges the entry, and only once", () => {
   const harness = commit(leader({ n3: [80] }));
   assertEquals(sentToN3(harness), ["n3 <- append_request t1 prev=2/1 [] commit=2"]);
   harness.wait(50).wait(30).receive("n3", accepted(1, 2));
@@ -73,20 +73,20 @@ Deno.test("a far follower learns of a commit before it acknowledges the entry, a
 });
 
 // [C-6]
-Deno.test("a far follower gets no empty append for entries that are deferred or beyond its window", () => {
+Deno.test("a high-latency follower gets no commit-only append for entries that are deferred or beyond its window", () => {
   const deferred = commit(commit(leader({ n3: [80] }))).wait(4).wait(4);
   assertEquals(sentToN3(deferred).length, 1);
   assertEquals(sentToN3(commit(commit(leader({ n3: [80] }, 1)), 10)), []);
 });
 
 // [C-6] [R-13]
-Deno.test("a follower that is near, busy or not yet timed gets no further message for a slow disk", () => {
+Deno.test("a follower with low or unmeasured latency gets no early commit message when its acknowledgement is slow", () => {
   for (const n3 of [[2], [2, 150, 150, 150], []]) {
     assertEquals(sentToN3(commit(leader({ n3 }), 50).wait(10)), []);
   }
 });
 
 // [R-13]
-Deno.test("a follower that has moved away counts as far in the end", () => {
+Deno.test("a follower whose round-trip time stays high is eventually treated as high-latency", () => {
   assertEquals(sentToN3(commit(leader({ n3: [2, ...Array(1_000).fill(80)] }))).length, 1);
 });

@@ -24,11 +24,11 @@ function setUp(terms: readonly number[], durable: number) {
   return { log, subject, batch, replaceFrom };
 }
 
-Deno.test("without a change there is no batch", () => {
+Deno.test("nextBatch returns null when there is nothing to persist", () => {
   assertEquals(setUp([1, 1], 2).batch(), null);
 });
 
-Deno.test("a batch holds what is not durable, and term and vote only if they changed", () => {
+Deno.test("a write batch holds the unpersisted entries, and term and vote only if they changed", () => {
   const { batch } = setUp([1, 1, 1], 1);
   const first = batch();
   assertEquals(first?.entries.map(({ index }) => index), [at(2), at(3)]);
@@ -37,7 +37,7 @@ Deno.test("a batch holds what is not durable, and term and vote only if they cha
 });
 
 // [R-10] [D-4]
-Deno.test("one batch is written at a time, and changes meanwhile form the next", () => {
+Deno.test("only one batch is written at a time, and entries appended meanwhile form the next batch", () => {
   const { log, subject, batch } = setUp([1, 1], 0);
   const first = batch();
   for (const entry of entries(2, [1])) log.append(entry);
@@ -49,7 +49,7 @@ Deno.test("one batch is written at a time, and changes meanwhile form the next",
 });
 
 // [D-1]
-Deno.test("term and vote count as durable only when their batch is", () => {
+Deno.test("term and vote count as durable only after their batch is persisted", () => {
   const { subject, batch } = setUp([], 0);
   const first = batch(state(3, "n2"));
   assertEquals([subject.term, subject.holds(3 as Term, "n2" as NodeId)], [1 as Term, false]);
@@ -58,13 +58,13 @@ Deno.test("term and vote count as durable only when their batch is", () => {
 });
 
 // [D-1]
-Deno.test("a vote may not be durable although its term is", () => {
+Deno.test("a durable term does not imply a durable vote in that term", () => {
   const { subject } = setUp([], 0);
   assertEquals(subject.holds(1 as Term, "n2" as NodeId), false);
 });
 
 // [D-4]
-Deno.test("a completion of entries replaced meanwhile does not make the new ones durable (R8)", () => {
+Deno.test("completing a write whose entries were replaced meanwhile does not mark the new entries durable (R8)", () => {
   const { subject, batch, replaceFrom } = setUp([1, 1, 1, 1], 0);
   const first = batch();
   replaceFrom(3, [2, 2]);
@@ -74,7 +74,7 @@ Deno.test("a completion of entries replaced meanwhile does not make the new ones
 });
 
 // [D-4]
-Deno.test("after two replacements during one write, only entries that both kept are durable (R8)", () => {
+Deno.test("after two truncations during one write, only the entries that survived both count as durable (R8)", () => {
   const { subject, batch, replaceFrom } = setUp([1, 1, 1, 1, 1], 0);
   const first = batch();
   replaceFrom(2, [2, 2, 2, 2]);
@@ -84,7 +84,7 @@ Deno.test("after two replacements during one write, only entries that both kept 
 });
 
 // [D-4]
-Deno.test("durable entries that are replaced are written again", () => {
+Deno.test("entries that replace durable entries are written in the next batch", () => {
   const { subject, batch, replaceFrom } = setUp([1, 1, 1], 3);
   replaceFrom(3, [2]);
   assertEquals(subject.index, at(2));
@@ -92,7 +92,7 @@ Deno.test("durable entries that are replaced are written again", () => {
 });
 
 // [D-4]
-Deno.test("a completion of an unknown batch violates an invariant", () => {
+Deno.test("onPersisted with an unknown or already completed batch violates an invariant", () => {
   const { subject, batch } = setUp([1], 0);
   const first = batch();
   assertThrows(() => subject.onPersisted((first!.ticket + 1) as BatchId, 0), InvariantViolation);
@@ -100,7 +100,7 @@ Deno.test("a completion of an unknown batch violates an invariant", () => {
   assertThrows(() => subject.onPersisted(first!.ticket, 0), InvariantViolation);
 });
 
-Deno.test("the duration of a write is known, and 0 if there is none", () => {
+Deno.test("writingForMs returns how long the current write has taken, or 0 if none is in progress", () => {
   const { subject, batch } = setUp([1], 0);
   assertEquals(subject.writingForMs(900), 0);
   const first = batch(state(1), 100);
@@ -110,7 +110,7 @@ Deno.test("the duration of a write is known, and 0 if there is none", () => {
 });
 
 // [S-9]
-Deno.test("no snapshot replaces the log while a batch is written", () => {
+Deno.test("installing a snapshot while a batch is being written violates an invariant", () => {
   const { log, subject, batch } = setUp([1], 0);
   batch();
   assertThrows(() => subject.onInstalled(log), InvariantViolation);
@@ -163,7 +163,7 @@ Deno.test("corrupt entries that another leader replaces need no repair", () => {
 
 // [D-7]
 // [X-2]
-Deno.test("new entries after a corrupt one are written, but not acknowledged", () => {
+Deno.test("new entries after a corrupt entry are written but do not advance the durable index", () => {
   const { log, subject, batch } = damaged([3]);
   for (const entry of entries(5, [1])) log.append(entry);
   const first = batch()!;

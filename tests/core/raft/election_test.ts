@@ -61,7 +61,7 @@ Deno.test("a vote goes only to a candidate whose log is at least as up to date (
 });
 
 // [D-1]
-Deno.test("term and vote reach the disk in one record before the vote leaves (E1, E4)", () => {
+Deno.test("term and vote are persisted in one record before the vote response is sent (E1, E4)", () => {
   const harness = voter().receive("n2", voteRequest(4, [3, 2]));
   assertEquals(harness.take(), []);
   assertEquals(JSON.stringify(harness.batch?.hardState), '{"term":4,"votedFor":"n2"}');
@@ -134,21 +134,21 @@ Deno.test("a follower of an active leader does not adopt a candidate's later ter
 });
 
 // [E-5] [T-1]
-Deno.test("in a leadership transfer voters ignore the active leader (thesis §3.10)", () => {
+Deno.test("a voter grants a leadership-transfer vote request even while the leader is active (thesis §3.10)", () => {
   const harness = voter().receive("n2", heartbeat(3)).quiet();
   harness.receive("n3", voteRequest(4, [9, 9], true)).sync();
   assertEquals(harness.take(), ["n3 <- vote_response t4 granted"]);
 });
 
 // [E-5]
-Deno.test("a leader does not step down for the candidate of a later term", () => {
+Deno.test("a leader ignores a vote request of a later term", () => {
   const harness = new RaftHarness({ term: 3 }).becomeLeader().sync().quiet();
   harness.receive("n3", voteRequest(9, [9, 9]));
   assertEquals([harness.node.role, harness.take()], ["leader", [] as string[]]);
 });
 
 // [E-3]
-Deno.test("a pre-vote changes neither term, vote nor timer of the voter (thesis §9.6)", () => {
+Deno.test("granting a pre-vote does not change the voter's term, vote or election timer (thesis §9.6)", () => {
   const harness = voter();
   const deadlineMs = harness.node.wakeAtMs;
   harness.receive("n2", preVoteRequest(9, [9, 9]));
@@ -167,7 +167,7 @@ Deno.test("a pre-vote changes neither term, vote nor timer of the voter (thesis 
 });
 
 // [E-2] [E-5]
-Deno.test("a pre-vote is refused for an old log, a term not later, and while a leader is heard", () => {
+Deno.test("a pre-vote is rejected for a stale log, for a term that is not higher, and while a leader is active", () => {
   const harness = voter().receive("n2", preVoteRequest(4, [2, 2])).receive(
     "n2",
     preVoteRequest(3, [9, 9]),
@@ -214,7 +214,7 @@ Deno.test("a leader that stepped down grants a pre-vote at once (E14)", () => {
 });
 
 // [E-4]
-Deno.test("a refused pre-vote that shows a later term is adopted (E15)", () => {
+Deno.test("a pre-candidate adopts the higher term of a pre-vote rejection (E15)", () => {
   const harness = voter();
   while (harness.node.role !== "pre_candidate") harness.wait(50);
   harness.receive("n2", preVote(8, false));
@@ -267,7 +267,7 @@ Deno.test("after a lost election the next one starts with a pre-vote in the same
 });
 
 // [E-3]
-Deno.test("a candidate without answers campaigns again after a pre-vote, not in ever more terms", () => {
+Deno.test("a candidate that gets no responses falls back to pre-vote instead of incrementing its term", () => {
   const harness = voter();
   while (harness.node.role !== "pre_candidate") harness.wait(50);
   harness.receive("n2", preVote(4, true)).sync().wait(30_000);
@@ -303,7 +303,7 @@ for (
   ]
 ) {
   // [E-7]
-  Deno.test(`the sender of a ${message.type} of an earlier term gets the current one`, () => {
+  Deno.test(`a ${message.type} of an earlier term is rejected with the current term`, () => {
     const harness = voter().receive("n2", message);
     assertEquals(harness.take(), ["n2 <- append_rejected t3 at=3 hint=3/2"]);
     assertEquals([harness.node.leaderId, harness.node.lastIndex === 3], [null, true]);
@@ -323,7 +323,7 @@ Deno.test("responses and requests of an earlier term change nothing", () => {
 });
 
 // [T-1]
-Deno.test("only the leader of the term can ask to campaign", () => {
+Deno.test("a follower obeys timeout_now only from the leader of the current term", () => {
   const harness = voter().receive("n2", heartbeat(3)).quiet().receive("n3", timeoutNow(3));
   assertEquals(harness.node.role, "follower");
   harness.receive("n2", timeoutNow(3)).sync();
@@ -360,7 +360,7 @@ Deno.test("a single voter leads once its vote is durable, and commits entries on
 
 // [E-17]
 for (const size of [1, 3]) {
-  Deno.test(`on a slow disk, a candidate of ${size} campaigns once, not in ever more terms`, () => {
+  Deno.test(`in a cluster of ${size}, a candidate with a slow disk wins without incrementing its term again`, () => {
     const harness = new RaftHarness({ size });
     while (harness.node.role === "follower") harness.wait(50);
     if (size > 1) {

@@ -19,7 +19,7 @@ function entryAt(index: number, payload = new Uint8Array(index % 7).fill(index))
 }
 
 Deno.test(
-  "a list of entries has what an array has, however many are added and deleted at either end",
+  "EntryList behaves like an array under random appends, truncations and prefix deletions",
   heavy,
   () => {
     const someStep = fc.record({
@@ -68,7 +68,7 @@ Deno.test(
   },
 );
 
-Deno.test("a corrupt entry can be replaced, however many follow it", () => {
+Deno.test("EntryList.restore replaces a corrupt entry that thousands of entries follow", () => {
   const list = new EntryList();
   const corrupt: StoredEntry = { index: 3 as LogIndex, term: 1 as Term, kind: "lost" };
   for (let index = 1; index <= 5_000; index++) list.push(index === 3 ? corrupt : entryAt(index));
@@ -79,7 +79,7 @@ Deno.test("a corrupt entry can be replaced, however many follow it", () => {
   assertEquals(list.toJSON(), Array.from({ length: 6_000 }, (_, at) => entryAt(at + 1)));
 });
 
-Deno.test("old entries do not keep the messages that they came in", () => {
+Deno.test("old entries do not retain the message buffers that their payloads arrived in", () => {
   const list = new EntryList();
   for (let index = 1; index <= 2_000; index++) {
     list.push(entryAt(index, new Uint8Array(10_000).subarray(0, 10)));
@@ -104,7 +104,7 @@ Deno.test("a large payload is copied at most once, when it is appended", () => {
   assertEquals(entries.map((_, at) => list.sizeBytesAt(at)), entries.map(entrySizeBytes));
 });
 
-Deno.test("large payloads that fill their message together stay in it", () => {
+Deno.test("large payloads that together fill their message buffer are not copied out of it", () => {
   const message = new Uint8Array(10_100);
   const entries = [0, 1].map((at) =>
     entryAt(at + 1, message.subarray(at * 5_000, (at + 1) * 5_000))

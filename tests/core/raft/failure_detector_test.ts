@@ -25,7 +25,7 @@ function patienceMsOf({ node, nowMs: startMs }: RaftHarness): number {
 }
 
 // [E-18]
-Deno.test("a follower suspects a leader that was regular after half a second of silence", () => {
+Deno.test("after regular heartbeats, a follower suspects its leader after 500 ms of silence", () => {
   assertEquals(patienceMsOf(follower(regular(10))), 500);
   const harness = follower(regular(10)).wait(500).wait(5);
   assertEquals([harness.node.role, harness.node.term], ["pre_candidate", 3]);
@@ -33,14 +33,14 @@ Deno.test("a follower suspects a leader that was regular after half a second of 
 });
 
 // [E-18]
-Deno.test("a follower waits three times as long as the longest silence of the last minute", () => {
+Deno.test("a follower suspects its leader after three times the longest heartbeat gap of the last minute", () => {
   assertEquals(patienceMsOf(follower([250, ...regular(590)])), 750);
   assertEquals(patienceMsOf(follower([250, ...regular(610)])), 500);
   assertGreaterOrEqual(patienceMsOf(follower([350, ...regular(20)])), 1_000);
 });
 
 // [E-18]
-Deno.test("a follower waits for the election timeout of a new leader, with leases, and if it is told to", () => {
+Deno.test("a follower waits the full election timeout if the leader is new, leases are on, or adaptive timing is off", () => {
   const successor = follower(regular(20)).receive("n3", heartbeat(4)).sync();
   const leased = follower(regular(20), { ...ADAPTIVE_TIMING, leaseDriftMs: 100 });
   const told = follower(regular(20), DEFAULT_TIMING);
@@ -50,7 +50,7 @@ Deno.test("a follower waits for the election timeout of a new leader, with lease
 });
 
 // [E-18]
-Deno.test("a follower that was paused itself reads what has arrived before it suspects", () => {
+Deno.test("a follower that resumes from a pause waits for queued messages before suspecting its leader", () => {
   const harness = follower(regular(10));
   const monotonicMs = harness.nowMs + 900;
   harness.node.tick({ monotonicMs, wallMs: monotonicMs });
@@ -58,7 +58,7 @@ Deno.test("a follower that was paused itself reads what has arrived before it su
 });
 
 // [E-19]
-Deno.test("a pre-candidate asks again at once when the voter that refused it has lost the leader, too", () => {
+Deno.test("a pre-candidate retries at once when a voter that rejected it starts its own pre-vote", () => {
   const harness = follower(regular(10)).wait(500).wait(5).receive("n3", preVote(3, false)).quiet();
   assertEquals(harness.receive("n3", preVoteRequest(4, [2, 1])).wait(5).take(), [
     "n3 <- pre_vote_response t3 refused",

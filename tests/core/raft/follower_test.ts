@@ -10,7 +10,7 @@ function follower(log: readonly number[]): RaftHarness {
 }
 
 // [R-2]
-Deno.test("entries are appended after a previous entry that matches (§5.3)", () => {
+Deno.test("a follower appends entries when the previous index and term match (§5.3)", () => {
   const harness = follower([1, 2]).receive("n2", append(3, { previous: [2, 2], entries: [3, 3] }));
   assertEquals(harness.sync().take(), ["n2 <- append_accepted t3 match=4"]);
   assertEquals(harness.terms(), [1, 2, 3, 3]);
@@ -25,7 +25,7 @@ Deno.test("a conflicting entry is removed with all after it", () => {
 });
 
 // [R-3]
-Deno.test("a delayed shorter request removes no matching entries (R1)", () => {
+Deno.test("a delayed, shorter append request does not truncate matching entries (R1)", () => {
   const harness = follower([1, 3, 3, 3]);
   harness.receive("n2", append(3, { previous: [1, 1], entries: [3] }));
   assertEquals([harness.terms(), harness.batch], [[1, 3, 3, 3], null]);
@@ -33,7 +33,7 @@ Deno.test("a delayed shorter request removes no matching entries (R1)", () => {
 });
 
 // [R-3]
-Deno.test("a duplicated request is not written again (R1)", () => {
+Deno.test("a duplicated append request is not written to disk again (R1)", () => {
   const harness = follower([1]);
   const request = append(3, { previous: [1, 1], entries: [3, 3] });
   harness.receive("n2", request).sync().receive("n2", request);
@@ -61,7 +61,7 @@ Deno.test("a node stops if its log lacks entries that it has acknowledged", () =
 });
 
 // [C-4]
-Deno.test("the commit index never goes back with an old request", () => {
+Deno.test("a stale append request does not lower the commit index", () => {
   const harness = follower([1, 3, 3]);
   harness.receive("n2", append(3, { previous: [3, 3], commit: 3 }));
   harness.receive("n2", append(3, { previous: [1, 1], entries: [3], commit: 1 }));
@@ -79,7 +79,7 @@ Deno.test("entries up to the commit index are skipped, not compared (R3)", () =>
 });
 
 // [R-3]
-Deno.test("a node stops if its leader has another entry in the place of a committed one", () => {
+Deno.test("a follower stops with CommitForgottenError if the leader's log conflicts with a committed entry", () => {
   const others = [
     append(3, { previous: [1, 1], entries: [3] }),
     append(3, { previous: [2, 3], entries: [3] }),
@@ -92,21 +92,31 @@ Deno.test("a node stops if its leader has another entry in the place of a commit
 });
 
 // [R-3]
-Deno.test("a committed entry is never replaced", () => {
+Deno.test("a heartbeat whose commit index is beyond the follower's log violates an invariant", () => {
   const harness = follower([1, 3]);
   harness.receive("n2", append(3, { previous: [2, 3], commit: 2 }));
   assertThrows(() => harness.receive("n2", heartbeat(3, { commit: 9 })), InvariantViolation);
 });
 
 const HINTS: readonly { log: number[]; previous: Pair; hint: string; why: string }[] = [
-  { log: [1, 1], previous: [5, 3], hint: "2/1", why: "its end, if it is too short" },
-  { log: [1, 2, 2, 2], previous: [4, 3], hint: "4/2", why: "its entry there, if that is older" },
-  { log: [1, 1, 3, 3], previous: [4, 2], hint: "2/1", why: "the last of a term not later" },
-  { log: [3, 3], previous: [2, 1], hint: "0/0", why: "the beginning, if nothing is" },
+  { log: [1, 1], previous: [5, 3], hint: "2/1", why: "the last entry, if the log is too short" },
+  {
+    log: [1, 2, 2, 2],
+    previous: [4, 3],
+    hint: "4/2",
+    why: "the entry at that index, if its term is older",
+  },
+  {
+    log: [1, 1, 3, 3],
+    previous: [4, 2],
+    hint: "2/1",
+    why: "the last entry whose term is not higher",
+  },
+  { log: [3, 3], previous: [2, 1], hint: "0/0", why: "index 0, if no entry can match" },
 ];
 for (const { log, previous, hint, why } of HINTS) {
   // [R-5]
-  Deno.test(`a refusal names the last position that may match: ${why}`, () => {
+  Deno.test(`an append rejection hints at the last log position that may match: ${why}`, () => {
     const harness = follower(log).receive("n2", append(3, { previous, entries: [3] }));
     assertEquals(harness.take(), [`n2 <- append_rejected t3 at=${previous[0]} hint=${hint}`]);
     assertEquals([harness.terms(), harness.node.commitIndex === 0], [log, true]);
@@ -114,13 +124,13 @@ for (const { log, previous, hint, why } of HINTS) {
 }
 
 // [E-8]
-Deno.test("the leader of a term is known from its first message", () => {
+Deno.test("a follower learns the new leader and term from the first heartbeat", () => {
   const harness = follower([1]).receive("n2", heartbeat(4));
   assertEquals([harness.node.leaderId === "n2", harness.node.term === 4], [true, true]);
 });
 
 // [C-4]
-Deno.test("committed entries are returned once, in order and in limited numbers", () => {
+Deno.test("committed entries are emitted once, in order, and at most 512 at a time", () => {
   const terms = Array.from({ length: 1_100 }, () => 3);
   const harness = follower([]).receive("n2", append(3, { previous: [0, 0], entries: terms }));
   harness.sync().receive("n2", heartbeat(3, { commit: 1_100 }));
@@ -135,7 +145,7 @@ Deno.test("committed entries are returned once, in order and in limited numbers"
 });
 
 // [C-4]
-Deno.test("after a restart only entries that a snapshot covers are committed", () => {
+Deno.test("after a restart without a snapshot, no log entry counts as committed", () => {
   const harness = follower([1, 2, 3]);
   assertEquals([harness.node.commitIndex === 0, harness.drain().committed], [true, []]);
 });

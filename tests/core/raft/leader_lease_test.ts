@@ -48,7 +48,7 @@ function promised(options: HarnessOptions = {}): RaftHarness {
 }
 
 // [Q-7]
-Deno.test("a leader with the lease of a quorum serves a read without a message", () => {
+Deno.test("a leader holding leases from a quorum serves a read without sending any message", () => {
   const harness = promise(leader(), "n2", 200);
   assertEquals(grants(harness), true);
   const [grant] = harness.grants;
@@ -56,14 +56,14 @@ Deno.test("a leader with the lease of a quorum serves a read without a message",
 });
 
 // [Q-7]
-Deno.test("a lease counts from when the heartbeat was sent, and ends early by the drift", () => {
+Deno.test("a leader lease starts when the heartbeat was sent and is shortened by the allowed clock drift", () => {
   const harness = promise(leader().wait(600).quiet(), "n2", 200);
   assertEquals(grants(harness.wait(299)), true);
   assertEquals(grants(harness.wait(1)), false);
 });
 
 // [Q-7]
-Deno.test("an answer to an older heartbeat does not shorten a lease, and one to a newer extends it", () => {
+Deno.test("a response to an older heartbeat does not shorten the lease, and a response to a newer one extends it", () => {
   const harness = promise(promise(leader().wait(600), "n2", 700), "n2", 100);
   assertEquals(grants(harness.wait(700)), true);
   promise(harness, "n3", 1_400);
@@ -71,7 +71,7 @@ Deno.test("an answer to an older heartbeat does not shorten a lease, and one to 
 });
 
 // [Q-7]
-Deno.test("the leases of a minority are not enough", () => {
+Deno.test("leases from a minority of voters do not allow a lease read", () => {
   const harness = leader({ size: 5 });
   assertEquals(grants(promise(harness, "n2", 200)), false);
   assertEquals(grants(promise(harness, "n2", 200)), false);
@@ -99,7 +99,7 @@ Deno.test("without a lease a lease read waits for a quorum", () => {
 });
 
 // [Q-11]
-Deno.test("a read that needs a quorum waits for it, with or without a lease", () => {
+Deno.test("a quorum read waits for heartbeat responses even while the leader holds a lease", () => {
   const harness = promise(leader(), "n2", 200);
   harness.node.read("a");
   assertEquals(harness.drain().grants, []);
@@ -117,7 +117,7 @@ Deno.test("leases are off by default", () => {
 });
 
 // [Q-8]
-Deno.test("no lease before a commit in the leader's own term (L2)", () => {
+Deno.test("a leader serves no lease read before it commits an entry of its own term (L2)", () => {
   const harness = new RaftHarness({ term: 1, log: [1], timing }).becomeLeader().sync().wait(200);
   assertEquals(grants(promise(harness, "n2", 200)), false);
   harness.receive("n2", accepted(2, 2));
@@ -125,7 +125,7 @@ Deno.test("no lease before a commit in the leader's own term (L2)", () => {
 });
 
 // [Q-8]
-Deno.test("no lease during a leadership transfer, nor after one that failed: its request may arrive late", () => {
+Deno.test("a leader serves no lease read during a leadership transfer, or after a failed one that sent timeout_now", () => {
   const harness = promise(leader(), "n2", 200);
   harness.node.propose(new Uint8Array(1));
   harness.node.transferLeadership(n2);
@@ -137,7 +137,7 @@ Deno.test("no lease during a leadership transfer, nor after one that failed: its
 });
 
 // [Q-8]
-Deno.test("a transfer that asked no node to campaign keeps the lease", () => {
+Deno.test("a failed leadership transfer that never sent timeout_now leaves lease reads enabled", () => {
   const harness = promise(leader(), "n2", 200);
   harness.node.propose(new Uint8Array(1));
   harness.node.transferLeadership(n2);
@@ -154,7 +154,7 @@ Deno.test("a leader that was paused for longer than its lease does not use it", 
 });
 
 // [Q-10]
-Deno.test("the lease ends if the system clock ran ahead, since the machine was suspended", () => {
+Deno.test("the lease ends when the system clock jumps ahead of the monotonic clock, as after a suspend", () => {
   const harness = promise(leader(), "n2", 200);
   const { nowMs } = harness;
   for (const aheadMs of [60, 100, 101]) {
@@ -169,7 +169,7 @@ Deno.test("the lease ends if the system clock ran ahead, since the machine was s
 });
 
 // [Q-7]
-Deno.test("a voter answers a heartbeat with its time of sending and the length of the lease", () => {
+Deno.test("a heartbeat response echoes the heartbeat's send time and states the lease duration", () => {
   const harness = new RaftHarness({ term: 3, timing }).receive(
     n2,
     heartbeat(3, { sentAtMs: 4_321 }),
@@ -178,7 +178,7 @@ Deno.test("a voter answers a heartbeat with its time of sending and the length o
 });
 
 // [Q-7]
-Deno.test("a leader's heartbeats carry the time since it leads", () => {
+Deno.test("heartbeats carry the time elapsed since the leader was elected", () => {
   const harness = leader().wait(100);
   assertEquals(harness.take()[0], "n2 <- heartbeat_request t2 commit=1 round=0 sent=300");
 });
@@ -206,7 +206,7 @@ Deno.test("a voter votes again once its lease has ended", () => {
 });
 
 // [Q-9]
-Deno.test("a broken link to the leader ends no lease, and starts no campaign before the lease ends", () => {
+Deno.test("a follower that loses its connection to the leader neither grants a pre-vote nor campaigns until the lease ends", () => {
   const harness = promised();
   harness.node.onPeerDown(n2);
   harness.wait(950).receive("n3", preVoteRequest(4, [9, 9]));
@@ -217,7 +217,7 @@ Deno.test("a broken link to the leader ends no lease, and starts no campaign bef
 });
 
 // [Q-9]
-Deno.test("a voter that restarts first waits for the lease that it may have granted", () => {
+Deno.test("a restarted voter rejects votes until any lease it may have granted has expired", () => {
   const harness = new RaftHarness({ term: 3, log: [1], timing });
   harness.wait(950).receive("n3", preVoteRequest(4, [9, 9]), voteRequest(3, [9, 9]));
   assertEquals(harness.sync().take(), [
@@ -235,7 +235,7 @@ Deno.test("a voter of a new cluster has granted no lease and votes at once", () 
 });
 
 // [Q-9]
-Deno.test("a single voter that restarts leads only after its lease", () => {
+Deno.test("a restarted single voter campaigns only after the lease duration has passed", () => {
   const harness = new RaftHarness({ size: 1, term: 3, timing });
   while (harness.node.role === "follower") harness.wait(50);
   assertEquals([harness.node.role, harness.nowMs > 1_000], ["candidate", true]);
@@ -247,7 +247,7 @@ Deno.test("the target of a leadership transfer campaigns in spite of its lease",
   assertEquals(promised().receive(n2, timeoutNow(3)).node.role, "candidate");
 });
 
-Deno.test("a drift of zero, or as long as the lease, is refused", () => {
+Deno.test("a leaseDriftMs that is not positive, or is as long as the lease, throws a RangeError", () => {
   for (const leaseDriftMs of [0, -1, NaN, 1_000]) {
     assertThrows(() => new RaftHarness({ timing: { leaseDriftMs } }), RangeError, "leaseDriftMs");
   }

@@ -42,7 +42,7 @@ Deno.test("a new leader begins with a no-op of its own term (§8)", () => {
 });
 
 // [C-2]
-Deno.test("an entry of an earlier term is not committed by counting (§5.4.2, E11)", () => {
+Deno.test("an entry of an earlier term is not committed by counting replicas (§5.4.2, E11)", () => {
   const harness = leader({ term: 3, log: [1, 2] });
   harness.receive("n2", accepted(4, 2)).receive("n3", accepted(4, 2));
   assertEquals(harness.node.commitIndex === 0, true);
@@ -51,7 +51,7 @@ Deno.test("an entry of an earlier term is not committed by counting (§5.4.2, E1
 });
 
 // [C-1]
-Deno.test("an entry is committed by a majority of disks, the leader's among them", () => {
+Deno.test("an entry is committed once a majority, counting the leader, has persisted it", () => {
   const harness = leader({ size: 5, term: 3 });
   harness.receive("n2", accepted(4, 1));
   assertEquals(harness.node.commitIndex === 0, true);
@@ -60,7 +60,7 @@ Deno.test("an entry is committed by a majority of disks, the leader's among them
 });
 
 // [C-1]
-Deno.test("the leader's own disk counts only once it has the entry (R10)", () => {
+Deno.test("the leader counts toward the commit quorum only after persisting the entry (R10)", () => {
   const harness = new RaftHarness({ term: 3 }).becomeLeader().receive("n2", accepted(4, 1));
   assertEquals(harness.node.commitIndex === 0, true);
   harness.receive("n3", accepted(4, 1));
@@ -68,7 +68,7 @@ Deno.test("the leader's own disk counts only once it has the entry (R10)", () =>
 });
 
 // [C-1]
-Deno.test("one follower's repeated acknowledgement is one vote (R6)", () => {
+Deno.test("duplicate acknowledgements from one follower count once toward the quorum (R6)", () => {
   const harness = leader({ size: 5, term: 3 });
   for (let copy = 0; copy < 5; copy++) harness.receive("n2", accepted(4, 1));
   assertEquals(harness.node.commitIndex === 0, true);
@@ -115,7 +115,7 @@ Deno.test("a heartbeat's commit index never exceeds what its receiver has", () =
 });
 
 // [R-10]
-Deno.test("commands proposed between two drains leave in one message each", () => {
+Deno.test("commands proposed between two drain() calls are batched into one append per follower", () => {
   const harness = settled();
   for (let count = 0; count < 3; count++) harness.node.propose(payload);
   assertEquals(harness.drain().take(), [
@@ -135,27 +135,27 @@ Deno.test("proposals are refused while too many bytes are uncommitted", () => {
 });
 
 // [P-4]
-Deno.test("a leader inherits the uncommitted bytes of its log", () => {
+Deno.test("a new leader counts inherited uncommitted entries toward uncommittedBytesMax", () => {
   const harness = leader({ term: 1, log: [1, 1, 1], windows: { uncommittedBytesMax: 100 } });
   assertEquals(harness.node.propose(payload), { kind: "refused", reason: "overloaded" });
 });
 
 // [R-5]
-Deno.test("a follower that lacks the previous entry is probed at the position that it names", () => {
+Deno.test("after an append rejection, the leader probes the follower at the hinted position", () => {
   const harness = leader({ term: 5, log: [1, 1, 1, 4, 4] });
   harness.receive("n2", rejected(6, { index: 5, hint: [3, 2] }));
   assertEquals(harness.take(), ["n2 <- append_request t6 prev=3/1 [4,4,6] commit=0"]);
 });
 
 // [R-7]
-Deno.test("an old refusal changes nothing (R16)", () => {
+Deno.test("a leader ignores a stale append rejection (R16)", () => {
   const harness = settled({ log: [1, 1, 1] });
   harness.receive("n2", rejected(2, { index: 3, hint: [0, 0] }));
   assertEquals(harness.take(), []);
 });
 
 // [R-7]
-Deno.test("a refusal never moves a follower back behind what it acknowledged (R16)", () => {
+Deno.test("an append rejection never moves a follower's next index below its match index (R16)", () => {
   const harness = settled({ log: [1, 1, 1] });
   harness.node.propose(payload);
   harness.drain().quiet().receive("n2", rejected(2, { index: 5, hint: [0, 0] }));
@@ -163,7 +163,7 @@ Deno.test("a refusal never moves a follower back behind what it acknowledged (R1
 });
 
 // [R-7]
-Deno.test("a follower that refuses what it acknowledged is not sent the same again at once", () => {
+Deno.test("a leader does not immediately resend to a follower that rejects entries it already acknowledged", () => {
   const harness = settled({ log: [1, 1, 1] });
   harness.node.propose(payload);
   harness.drain().receive("n2", rejected(2, { index: 5, hint: [2, 1] })).quiet();
@@ -182,7 +182,7 @@ Deno.test("a lost probe is repeated once the follower answers a heartbeat", () =
 });
 
 // [R-8]
-Deno.test("a slow follower that is probed gets entries once, not with every heartbeat", () => {
+Deno.test("repeated probes of a slow follower are empty instead of resending the entries", () => {
   const [small] = entries(0, [1]);
   const harness = leader({ term: 1, stored: [{ ...small!, payload: new Uint8Array(20_000) }] });
   harness.receive("n2", rejected(2, { index: 1, hint: [0, 0] }));
@@ -202,7 +202,7 @@ Deno.test("a follower behind an idle leader with a purged log gets a snapshot (R
 });
 
 // [R-8]
-Deno.test("an append lost on a good link is sent again after an election timeout (R17)", () => {
+Deno.test("an append lost on a live connection is resent after an election timeout (R17)", () => {
   const harness = settled();
   harness.node.propose(payload);
   harness.drain().sync().receive("n3", accepted(2, 2)).quiet();
@@ -212,7 +212,7 @@ Deno.test("an append lost on a good link is sent again after an election timeout
 });
 
 // [R-8]
-Deno.test("a full window on a slow link is not sent again while acknowledgements come in", () => {
+Deno.test("in-flight appends on a slow connection are not resent while acknowledgements keep arriving", () => {
   const harness = settled({ windows: { appendBytesMax: 1 } });
   for (let count = 0; count < 30; count++) harness.node.propose(payload);
   harness.drain().sync().quiet();
@@ -233,7 +233,7 @@ Deno.test("a follower that connects again is probed at once", () => {
 });
 
 // [R-6]
-Deno.test("the window to a silent follower stays bounded", () => {
+Deno.test("a leader sends at most inFlightMessagesMax appends to an unresponsive follower", () => {
   const harness = settled({ windows: { inFlightMessagesMax: 4 } });
   for (let count = 0; count < 20; count++) {
     harness.node.propose(payload);
@@ -252,7 +252,7 @@ Deno.test("a leader that no quorum answers for an election timeout steps down (t
 });
 
 // [E-12]
-Deno.test("answers of a minority do not keep a leader", () => {
+Deno.test("a leader steps down if only a minority responds to its heartbeats", () => {
   const harness = settled({ size: 5 });
   keepTouch(harness, { ms: 2_000, peers: ["n2"] });
   assertEquals(harness.node.role !== "leader", true);
@@ -282,7 +282,7 @@ Deno.test("a read waits for a commit in the leader's own term (L2)", () => {
 });
 
 // [Q-1]
-Deno.test("a read is granted by a majority of answers to its own round (L1, L5, L6)", () => {
+Deno.test("a read is confirmed only by a majority of heartbeat responses for its own round (L1, L5, L6)", () => {
   const harness = settled({ size: 5 });
   harness.node.read("a");
   harness.drain().receive("n2", heartbeatAnswer(2, 1), heartbeatAnswer(2, 1));
@@ -293,7 +293,7 @@ Deno.test("a read is granted by a majority of answers to its own round (L1, L5, 
 });
 
 // [Q-1]
-Deno.test("answers from before a read arrived do not count for it (L3)", () => {
+Deno.test("responses to heartbeats sent before a read arrived do not confirm that read (L3)", () => {
   const harness = settled();
   harness.node.read("a");
   harness.drain();
@@ -307,7 +307,7 @@ Deno.test("answers from before a read arrived do not count for it (L3)", () => {
 });
 
 // [Q-1]
-Deno.test("an answer of an earlier leadership confirms nothing (L3)", () => {
+Deno.test("heartbeat responses from an earlier term do not confirm a read (L3)", () => {
   const harness = settled();
   harness.node.read("a");
   harness.drain().receive("n2", heartbeatAnswer(1, 9)).receive("n3", heartbeatAnswer(1, 9));
@@ -326,7 +326,7 @@ Deno.test("each heartbeat repeats an unconfirmed read round", () => {
 });
 
 // [Q-4]
-Deno.test("a leader that steps down returns all unconfirmed reads (L4)", () => {
+Deno.test("a leader that steps down abandons all unconfirmed reads (L4)", () => {
   const harness = settled();
   harness.node.read("a");
   harness.drain();
@@ -338,7 +338,7 @@ Deno.test("a leader that steps down returns all unconfirmed reads (L4)", () => {
 });
 
 // [Q-4]
-Deno.test("a node that does not lead returns a read at once", () => {
+Deno.test("a non-leader abandons a read at once", () => {
   const harness = new RaftHarness({ term: 3 });
   harness.node.read("a");
   assertEquals(harness.drain().abandoned, ["a"]);
@@ -355,7 +355,7 @@ Deno.test("a leader that was paused for too long steps down before it confirms a
 });
 
 // [E-7]
-Deno.test("an append of a later leader ends the leadership, uncommitted entries included", () => {
+Deno.test("an append from a later term's leader deposes the leader and overwrites its uncommitted entries", () => {
   const harness = settled();
   harness.node.propose(payload);
   harness.drain().receive("n2", append(3, { previous: [1, 2], entries: [3] })).sync();

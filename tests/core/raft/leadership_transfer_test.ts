@@ -39,7 +39,7 @@ Deno.test("a leadership transfer waits until its target has the whole log (thesi
 });
 
 // [T-3]
-Deno.test("a leadership transfer passes over a voter whose connection has broken", () => {
+Deno.test("a leadership transfer skips a disconnected voter", () => {
   for (const [gone, heir] of [["n2", "n3"], ["n3", "n2"]]) {
     const harness = settled();
     harness.node.onPeerDown(gone as NodeId);
@@ -49,7 +49,7 @@ Deno.test("a leadership transfer passes over a voter whose connection has broken
 });
 
 // [T-3]
-Deno.test("a leadership transfer goes to the voter with the longest log, and needs one", () => {
+Deno.test("a leadership transfer picks the voter with the longest log, and fails if there is no eligible voter", () => {
   const harness = settled();
   harness.node.propose(payload);
   harness.drain().sync().receive("n3", accepted(2, 2)).quiet();
@@ -114,7 +114,7 @@ Deno.test("repeated leadership transfers do not block writes", () => {
 });
 
 // [T-2]
-Deno.test("during a leadership transfer there is no other", () => {
+Deno.test("a leadership transfer to another target is rejected while one is in progress", () => {
   const harness = settled();
   harness.node.propose(payload);
   harness.node.transferLeadership("n3" as NodeId);

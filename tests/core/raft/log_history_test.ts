@@ -25,14 +25,14 @@ function startsIn({ history }: SnapshotMeta): number[][] {
   return history!.terms.map(({ index, term }) => [index, term]);
 }
 
-Deno.test("a snapshot continues the record of the one before, or begins one", () => {
+Deno.test("a snapshot's term history extends that of the previous snapshot, or starts anew if there is none", () => {
   const first = snapshotOf({ log: [1, 1, 1, 2, 4, 4] });
   const second = snapshotOf({ snapshot: first, log: [4, 7] });
   assertEquals(startsIn(second), [[1, 1], [4, 2], [5, 4], [8, 7]]);
   assertEquals(startsIn(snapshotOf({ snapshot: snapshot([6, 4]), log: [4, 7] })), [[8, 7]]);
 });
 
-Deno.test("a full record drops its oldest term, keeps the beginning, and crosses a link", () => {
+Deno.test("a full term history drops its oldest term, keeps its start time, and round-trips through encodeMessage", () => {
   const log = Array.from({ length: RECORDED_TERMS_MAX + 1 }, (_, at) => at + 2);
   const first = { ...snapshot([1, 1]), history: { sinceMs: 77, terms: [] } };
   const meta = snapshotOf({ snapshot: first, log });
@@ -42,7 +42,7 @@ Deno.test("a full record drops its oldest term, keeps the beginning, and crosses
   assertEquals(decodeMessage(encodeMessage(request)), request);
 });
 
-Deno.test("a follower stops at a snapshot that contradicts its committed entries", () => {
+Deno.test("a follower throws CommitForgottenError on a snapshot that contradicts its committed entries", () => {
   const own = { log: [1, 1, 1] };
   for (const options of [own, { snapshot: snapshotOf(own) }]) {
     for (const log of [[1, 2], [1, 1, 2], [1, 1, 2, 2]]) {
@@ -53,7 +53,7 @@ Deno.test("a follower stops at a snapshot that contradicts its committed entries
   }
 });
 
-Deno.test("a follower compares the leader's entries with those that it has compacted", () => {
+Deno.test("a follower throws CommitForgottenError if the leader's entries conflict with its compacted entries", () => {
   const receive = (entries: number[]) =>
     follower({ snapshot: snapshotOf({ log: [1, 2, 2, 3, 3] }) })
       .receive("n2", append(TERM, { previous: [0, 0], entries }));
@@ -63,7 +63,7 @@ Deno.test("a follower compares the leader's entries with those that it has compa
   }
 });
 
-Deno.test("a repair installs no snapshot of another history", () => {
+Deno.test("a repair snapshot that contradicts committed entries throws CommitForgottenError and is not installed", () => {
   const { node } = follower({ log: [1, 1, 1] });
   const meta = snapshotOf({ log: [1, 1, 2, 2] });
   const staged = { meta, nextOffsetBytes: meta.sizeBytes };
@@ -71,7 +71,7 @@ Deno.test("a repair installs no snapshot of another history", () => {
   assertEquals(node.isInstalling, false);
 });
 
-Deno.test("a follower takes a snapshot that has no record, or replaces only uncommitted entries", () => {
+Deno.test("a follower accepts a snapshot that has no term history or conflicts only with uncommitted entries", () => {
   const cases = [[snapshot([4, 2]), 3], [snapshotOf({ log: [1, 1, 2, 2] }), 2]] as const;
   for (const [meta, commit] of cases) {
     const harness = new RaftHarness({ term: TERM, log: [1, 1, 1] });

@@ -19,7 +19,7 @@ function termsOf(subject: RaftLog): (number | null)[] {
 }
 
 // [S-8]
-Deno.test("the term at the base is known, before it and beyond the end it is not", () => {
+Deno.test("termAt returns terms from the log's base to its last index, and null outside that range", () => {
   const subject = log([4, 2], [2, 3]);
   assertEquals(
     [3, 4, 5, 6, 7].map((index) => subject.termAt(at(index))),
@@ -28,14 +28,14 @@ Deno.test("the term at the base is known, before it and beyond the end it is not
   );
 });
 
-Deno.test("an empty log ends at its base", () => {
+Deno.test("the last position of an empty log is its base (the compaction point)", () => {
   const subject = log([4, 2], []);
   assertEquals(subject.last, position([4, 2]));
   assertEquals(subject.lastIndex, at(4));
 });
 
 // [R-2]
-Deno.test("a gap and a term that goes back are refused", () => {
+Deno.test("append rejects an index gap and a decreasing term", () => {
   const gap = entries(5, [3]);
   const back = entries(4, [1]);
   assertThrows(() => log([4, 2], []).append(gap[0]!), InvariantViolation);
@@ -43,7 +43,7 @@ Deno.test("a gap and a term that goes back are refused", () => {
 });
 
 // [R-3]
-Deno.test("compacted entries are never truncated", () => {
+Deno.test("truncating into the compacted prefix violates an invariant", () => {
   assertThrows(() => log([4, 2], [2]).truncateFrom(at(4)), InvariantViolation);
 });
 
@@ -67,7 +67,7 @@ Deno.test("compaction keeps the term at the boundary (R5)", () => {
 });
 
 // [R-6]
-Deno.test("a batch stops at its byte limit but always holds one entry", () => {
+Deno.test("batchFrom respects its byte limit but returns at least one entry", () => {
   const subject = log([0, 0], [1, 1, 1, 1]);
   const one = entrySizeBytes(subject.entry(at(1)));
   const lengths = [0, one, 2 * one, 2 * one + 1, 9 * one]
@@ -82,7 +82,7 @@ Deno.test("compacted entries cannot be read", () => {
 });
 
 // [R-5]
-Deno.test("findConflictByTerm finds the same position as a search entry by entry", () => {
+Deno.test("findConflictByTerm finds the same position as a linear search", () => {
   for (const terms of nonDecreasing(5, 3)) {
     const subject = log([2, 1], terms.map((term) => term + 1));
     for (let from = 2; from <= 9; from++) {
@@ -107,7 +107,7 @@ function* nonDecreasing(length: number, max: number, least = 0): Generator<numbe
 }
 
 // [S-10]
-Deno.test("the last entries within a byte limit start after the first one too many", () => {
+Deno.test("firstIndexWithin finds the start of the longest log suffix that fits a byte limit", () => {
   const subject = log([4, 2], [2, 3, 3, 3, 3]);
   const size = entrySizeBytes(subject.entry(at(5)));
   const starts = [0, size - 1, size, 3 * size, 100 * size].map((bytes) =>

@@ -78,7 +78,7 @@ function elected(harness: RaftHarness): RaftHarness {
 }
 
 // [M-13]
-Deno.test("a learner that has caught up gets no vote while its replica objects", () => {
+Deno.test("a caught-up learner is not promoted while mayPromote returns false", () => {
   let mayVote = false;
   const harness = new RaftHarness({ term: 1, mayPromote: () => mayVote }).becomeLeader().sync();
   request(acknowledge(harness, "n2", "n3"), { add: [newcomer("n4")] });
@@ -98,14 +98,14 @@ Deno.test("a leader refuses changes before it has committed an entry of its own 
 });
 
 // [M-2]
-Deno.test("a leader refuses changes until it has finished that of an earlier leader (M1)", () => {
+Deno.test("a new leader rejects membership changes until it has finished the previous leader's change (M1)", () => {
   const harness = elected(amidChange());
   assertEquals(harness.node.role, "leader");
   assertEquals(request(harness, { remove: [id("n5")] }), "change_in_progress");
 });
 
 // [M-2] [M-6]
-Deno.test("there is one change at a time, and only of the configuration that the caller names", () => {
+Deno.test("a membership change is rejected while another is in progress or if the expected configuration index differs", () => {
   const harness = leader();
   assertEquals(request(harness, { add: [newcomer("n4")] }, 2), "configuration_changed");
   assertEquals(request(harness, { add: [newcomer("n4")] }, 0), "appended");
@@ -148,7 +148,7 @@ Deno.test("in a joint configuration an entry needs both majorities (R11)", () =>
 });
 
 // [M-4]
-Deno.test("a new leader finishes the change of an earlier one (M3)", () => {
+Deno.test("a new leader finishes the previous leader's joint-consensus change (M3)", () => {
   const harness = elected(amidChange());
   acknowledge(harness, "n2", "n4");
   assertEquals(roles(harness.node), "n1 n4 n5||");
@@ -186,7 +186,7 @@ Deno.test("a learner that has gone silent, or is far behind, is not promoted (M7
 });
 
 // [M-6]
-Deno.test("a change is refused if no majority of its voters answers", () => {
+Deno.test("a membership change is rejected if a majority of the resulting voters is unreachable", () => {
   const harness = leader();
   for (let waited = 0; waited < 1_100; waited += 50) {
     harness.receive("n2", heartbeatAnswer(harness.node.term)).wait(50);
@@ -198,7 +198,7 @@ Deno.test("a change is refused if no majority of its voters answers", () => {
   assertEquals(request(harness, { remove: [id("n3")] }), "appended");
 });
 
-Deno.test("a successor takes the place of a silent member, and of none that answers", () => {
+Deno.test("a replacement node may replace an unresponsive member but not a responsive one", () => {
   const harness = leader();
   for (let waited = 0; waited < 1_100; waited += 50) {
     harness.receive("n2", heartbeatAnswer(harness.node.term)).wait(50);
@@ -225,7 +225,7 @@ Deno.test("a learner becomes a voter once it has caught up", () => {
 });
 
 // [S-7]
-Deno.test("after a snapshot its configuration applies, and then those of later entries (M11)", () => {
+Deno.test("on restart, the snapshot's configuration applies unless a later log entry has a newer one (M11)", () => {
   const meta = { ...snapshot([5, 1]), configuration: members(2) };
   const later = configurationEntry([6, 1], members(1));
   const harness = new RaftHarness({ term: 1, snapshot: meta, stored: [later] });
@@ -248,7 +248,7 @@ Deno.test("a follower that installs a snapshot applies its configuration (M11)",
 });
 
 // [M-1]
-Deno.test("a follower whose configuration is overwritten returns to the one before", () => {
+Deno.test("a follower reverts to the previous configuration when its configuration entry is overwritten", () => {
   const harness = new RaftHarness({ term: 1, log: [1] });
   const request = append(1, { previous: [1, 1], entries: [1] });
   harness.receive("n2", { ...request, entries: [configurationEntry([2, 1], members(5))] });
@@ -278,7 +278,7 @@ Deno.test("a leader that removes itself leads until that is committed, and then 
 });
 
 // [M-8]
-Deno.test("a leader that removes itself is followed by the voter with the longest log", () => {
+Deno.test("a leader that removes itself transfers leadership to the voter with the longest log", () => {
   const harness = leader(5);
   request(harness, { remove: [id("n1")] });
   acknowledge(harness, "n2", "n3", "n4");
@@ -290,7 +290,7 @@ Deno.test("a leader that removes itself is followed by the voter with the longes
 });
 
 // [M-8]
-Deno.test("a leader that removes itself is followed by no learner, however long its log is", () => {
+Deno.test("a leader that removes itself never transfers leadership to a learner, even one with the longest log", () => {
   const harness = leader();
   request(harness, { add: [{ ...newcomer("n4"), votes: false }] });
   acknowledge(harness, "n2", "n3", "n4");
@@ -321,7 +321,7 @@ Deno.test("a removed node learns of its removal before the leader disconnects it
 });
 
 // [M-7]
-Deno.test("a node without a vote never campaigns", () => {
+Deno.test("a non-voter never campaigns", () => {
   const configuration = configurationOf(members(3).members.slice(1));
   const harness = new RaftHarness({ term: 1, snapshot: { ...snapshot([1, 1]), configuration } });
   harness.wait(10_000);
@@ -329,7 +329,7 @@ Deno.test("a node without a vote never campaigns", () => {
 });
 
 // [M-10]
-Deno.test("a leader adds each member's incarnation to the configuration", () => {
+Deno.test("a leader records the first incarnation id it sees for each member in the configuration", () => {
   const harness = new RaftHarness({ term: 1, incarnation: "a" });
   harness.node.onPeerUp(id("n2"), "b");
   harness.becomeLeader().sync();
@@ -348,7 +348,7 @@ Deno.test("a leader adds each member's incarnation to the configuration", () => 
 });
 
 // [M-10]
-Deno.test("a node becomes a voter only with its incarnation in the configuration", () => {
+Deno.test("promoting a learner records its incarnation id in the same configuration entry", () => {
   const harness = leader(1);
   request(harness, { add: [{ ...newcomer("n2"), votes: false }] });
   const add = harness.node.lastIndex;

@@ -85,7 +85,7 @@ function quorumsOf(each: Configuration): NodeId[][] {
 }
 
 // [M-3]
-Deno.test("any quorum of a configuration meets any quorum of the one that follows it", () => {
+Deno.test("every quorum of a configuration intersects every quorum of the next configuration", () => {
   let steps = 0;
   let joints = 0;
   for (const current of configurations()) {
@@ -156,7 +156,7 @@ Deno.test("a removed voter stays a member, and the old majority counts, until th
 });
 
 // [M-5]
-Deno.test("a new member is never a voter at once", () => {
+Deno.test("a new member always joins as a learner", () => {
   for (const current of configurations()) {
     for (const id of IDS.filter((each) => !current.members.some((one) => one.id === each))) {
       const [, entered] = path(current, { add: [newcomer(id)] });
@@ -243,7 +243,7 @@ Deno.test("a learner is promoted only once it has caught up", () => {
   assert(typeof promote([N2]) !== "string");
 });
 
-Deno.test("a member that has moved keeps everything but its URL", () => {
+Deno.test("moving a member changes only its URL", () => {
   const current = configuration([N1, N2], [N3], {
     members: [{ ...member(N1), incarnation: "first" }, member(N2), member(N3)],
   });
@@ -255,7 +255,7 @@ Deno.test("a member that has moved keeps everything but its URL", () => {
 });
 
 // [M-10]
-Deno.test("a member is known by its first incarnation for good", () => {
+Deno.test("withIncarnations records a member's first incarnation id and never overwrites it", () => {
   const current = configuration([N1, N2, N3]);
   const met = withIncarnations(current, new Map([[N1, "a"], [N3, "c"], [N4, "d"]]))!;
   assertEquals(met.members.map(({ incarnation }) => incarnation), ["a", undefined, "c"]);

@@ -6,7 +6,7 @@ import { RaftHarness } from "../../support/harness/raft_harness.ts";
 
 const FOLDER = new URL("../../../core/raft/", import.meta.url);
 
-Deno.test("toJSON leaves out no private field", async () => {
+Deno.test("toJSON of each Raft core class includes all of its private fields", async () => {
   let classes = 0;
   for await (const { name } of Deno.readDir(FOLDER)) {
     const source = await Deno.readTextFile(new URL(name, FOLDER));
@@ -22,7 +22,7 @@ Deno.test("toJSON leaves out no private field", async () => {
   assertEquals(classes, 10);
 });
 
-Deno.test("toJSON shows whether a batch is durable", () => {
+Deno.test("a node's toJSON output differs before and after its write batch is persisted", () => {
   const memoryOf = (harness: RaftHarness) => JSON.stringify(harness.node);
   const writing = new RaftHarness().becomeLeader();
   const synced = new RaftHarness().becomeLeader().sync();

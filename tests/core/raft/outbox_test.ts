@@ -53,7 +53,7 @@ const AT_ONCE: readonly RaftMessage[] = [
 
 for (const message of AT_ONCE) {
   // [D-2]
-  Deno.test(`a ${message.type} waits for its term, and for nothing else`, () => {
+  Deno.test(`sending a ${message.type} needs at most a durable term, not a durable vote or entries`, () => {
     assertEquals(leavesAtOnce(message, { term: 3 }), true);
     const carriesNoTerm = message.type === "pre_vote_request";
     assertEquals(leavesAtOnce(message, { term: 2 }), carriesNoTerm);
@@ -61,13 +61,13 @@ for (const message of AT_ONCE) {
 }
 
 // [D-2]
-Deno.test("a granted pre-vote waits for nothing: no node has entered its term", () => {
+Deno.test("a granted pre-vote is sent without waiting for its term to be durable", () => {
   assertEquals(leavesAtOnce(preVote(9, true), { term: 2 }), true);
 });
 
 for (const message of [voteRequest(3, [5, 1]), vote(3, true)]) {
   // [D-1]
-  Deno.test(`a ${message.type} waits for term and vote`, () => {
+  Deno.test(`a ${message.type} is sent only after term and vote are durable`, () => {
     assertEquals(leavesAtOnce(message, { term: 2, vote: true }), false);
     assertEquals(leavesAtOnce(message, { term: 3, vote: false }), false);
     assertEquals(leavesAtOnce(message, { term: 3, vote: true }), true);
@@ -76,7 +76,7 @@ for (const message of [voteRequest(3, [5, 1]), vote(3, true)]) {
 
 for (const message of [accepted(3, 5), chunkAnswer(3, { index: 5, next: 9, installed: true })]) {
   // [D-3]
-  Deno.test(`a ${message.type} waits for its entries`, () => {
+  Deno.test(`a ${message.type} is sent only after the entries it acknowledges are durable`, () => {
     assertEquals(leavesAtOnce(message, { term: 3, index: 4 }), false);
     assertEquals(leavesAtOnce(message, { term: 2, index: 5 }), false);
     assertEquals(leavesAtOnce(message, { term: 3, index: 5 }), true);
@@ -84,7 +84,7 @@ for (const message of [accepted(3, 5), chunkAnswer(3, { index: 5, next: 9, insta
 }
 
 // [D-5]
-Deno.test("messages wait until a batch can start", () => {
+Deno.test("a message that needs a disk write stays in the outbox until a write batch starts", () => {
   const outbox = new OutboxBuilder<string>();
   const durable = { term: 3 as Term, vote: true, index: 0 as LogIndex };
   outbox.send("n2" as NodeId, accepted(3, 5));
@@ -94,7 +94,7 @@ Deno.test("messages wait until a batch can start", () => {
 });
 
 // [D-5]
-Deno.test("messages of an earlier term are dropped in a later one", () => {
+Deno.test("dropOlderThan discards queued messages of earlier terms", () => {
   const outbox = new OutboxBuilder<string>();
   outbox.send("n2" as NodeId, accepted(3, 5));
   outbox.send("n2" as NodeId, vote(4, true));
@@ -105,7 +105,7 @@ Deno.test("messages of an earlier term are dropped in a later one", () => {
 });
 
 // [D-5]
-Deno.test("of the acknowledgements that wait for a batch only the highest is sent", () => {
+Deno.test("only the highest acknowledgement per peer is sent after a write batch", () => {
   const outbox = new OutboxBuilder<string>();
   for (const index of [5, 7, 6]) outbox.send("n2" as NodeId, accepted(3, index));
   outbox.send("n3" as NodeId, accepted(3, 4));
@@ -118,7 +118,7 @@ Deno.test("of the acknowledgements that wait for a batch only the highest is sen
 });
 
 // [D-5]
-Deno.test("a follower whose disk hangs stores one acknowledgement", () => {
+Deno.test("a follower whose disk hangs coalesces its queued acknowledgements into one", () => {
   const harness = new RaftHarness({ term: 3 });
   const request = append(3, { previous: [0, 0], entries: [3] });
   for (let turn = 0; turn < 100; turn++) harness.receive("n2", request);
@@ -130,7 +130,7 @@ Deno.test("a follower whose disk hangs stores one acknowledgement", () => {
 });
 
 // [D-5]
-Deno.test("a follower whose disk hangs stores one response of each type", () => {
+Deno.test("a follower whose disk hangs queues only the latest response of each type", () => {
   const harness = new RaftHarness({ term: 3 });
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3] }));
   for (let round = 1; round <= 100; round++) {
@@ -163,7 +163,7 @@ Deno.test("entries that arrive during a sync are acknowledged after the next one
 });
 
 // [D-2]
-Deno.test("a heartbeat is answered while the disk is busy, in a durable term", () => {
+Deno.test("a follower responds to a heartbeat while its disk is busy, provided the term is durable", () => {
   const harness = new RaftHarness({ term: 3 });
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3] }), heartbeat(3, { round: 7 }));
   assertEquals(harness.take(), ["n2 <- heartbeat_response t3 round=7"]);
@@ -173,7 +173,7 @@ Deno.test("a heartbeat is answered while the disk is busy, in a durable term", (
 });
 
 // [D-5]
-Deno.test("an acknowledgement of an earlier term is not sent after a later one is durable", () => {
+Deno.test("a queued acknowledgement of an earlier term is dropped once a later term is durable", () => {
   const harness = new RaftHarness({ term: 3 });
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3] }));
   harness.receive("n2", append(3, { previous: [1, 3], entries: [3] }));

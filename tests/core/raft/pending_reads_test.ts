@@ -5,7 +5,7 @@ import { PendingReads } from "../../../core/raft/pending_reads.ts";
 const at = (index: number) => index as LogIndex;
 
 // [Q-3]
-Deno.test("all reads of a round are safe at the commit index at which it started", () => {
+Deno.test("all reads of a round get the commit index from when the round started", () => {
   const reads = new PendingReads<string>();
   reads.add("a");
   reads.add("b");
@@ -28,7 +28,7 @@ Deno.test("a read never joins a round that has started", () => {
 });
 
 // [Q-1]
-Deno.test("each round has a higher number than the last, and there is none between them", () => {
+Deno.test("read round numbers increase, and the number is 0 while no round is open", () => {
   const reads = new PendingReads<string>();
   const rounds = [reads.round];
   for (const token of ["a", "b"]) {
@@ -43,7 +43,7 @@ Deno.test("each round has a higher number than the last, and there is none betwe
 });
 
 // [Q-4]
-Deno.test("when the leadership ends, all unconfirmed reads are returned once", () => {
+Deno.test("abandon() returns all unconfirmed reads exactly once", () => {
   const reads = new PendingReads<string>();
   reads.add("a");
   reads.startRound(at(7));

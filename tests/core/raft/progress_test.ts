@@ -23,7 +23,7 @@ function replicating(windows: Partial<typeof DEFAULT_FLOW_CONTROL> = {}): Progre
 const sent = { bytes: 10, nowMs: 0 };
 
 //
-Deno.test("a probe is one message at a time", () => {
+Deno.test("in the probe state only one append is in flight at a time", () => {
   const subject = progress();
   assertEquals(subject.maySend(), true);
   subject.onSent(at(12), sent);
@@ -31,14 +31,14 @@ Deno.test("a probe is one message at a time", () => {
 });
 
 //
-Deno.test("replication pipelines: what was sent is not sent again", () => {
+Deno.test("in the replicate state nextIndex advances on send, so appends are pipelined", () => {
   const subject = replicating();
   subject.onSent(at(12), sent);
   assertEquals([subject.maySend(), subject.nextIndex], [true, 13]);
 });
 
 //
-Deno.test("the window is bounded in messages and reopens with acknowledgements", () => {
+Deno.test("the in-flight window is limited by message count and reopens on acknowledgement", () => {
   const subject = replicating({ inFlightMessagesMax: 2 });
   subject.onSent(at(10), sent);
   subject.onSent(at(11), sent);
@@ -48,7 +48,7 @@ Deno.test("the window is bounded in messages and reopens with acknowledgements",
 });
 
 //
-Deno.test("the window is bounded in bytes", () => {
+Deno.test("the in-flight window is limited by bytes", () => {
   const subject = replicating({ inFlightBytesMax: 20 });
   subject.onSent(at(10), sent);
   assertEquals(subject.maySend(), true);
@@ -59,7 +59,7 @@ Deno.test("the window is bounded in bytes", () => {
 });
 
 //
-Deno.test("one acknowledgement answers everything sent before it", () => {
+Deno.test("an acknowledgement clears all earlier in-flight appends", () => {
   const subject = replicating({ inFlightMessagesMax: 3 });
   for (const index of [10, 11, 12]) subject.onSent(at(index), sent);
   assertEquals(subject.maybeAdvance(at(12), 0), true);
@@ -67,7 +67,7 @@ Deno.test("one acknowledgement answers everything sent before it", () => {
 });
 
 //
-Deno.test("the match index never goes back and stays below the next", () => {
+Deno.test("matchIndex never decreases and stays below nextIndex", () => {
   const subject = replicating();
   subject.maybeAdvance(at(12), 0);
   assertEquals(subject.maybeAdvance(at(11), 0), false);
@@ -76,14 +76,14 @@ Deno.test("the match index never goes back and stays below the next", () => {
 });
 
 //
-Deno.test("an append that stays unanswered is noticed", () => {
+Deno.test("isStuck reports an append that stays unacknowledged", () => {
   const subject = replicating();
   subject.onSent(at(10), { bytes: 1, nowMs: 500 });
   assertEquals([subject.isStuck(500), subject.isStuck(501)], [false, true]);
 });
 
 //
-Deno.test("an old append is not lost as long as acknowledgements come in", () => {
+Deno.test("isStuck measures from the latest acknowledgement, not from when an append was sent", () => {
   const subject = replicating();
   for (const index of [10, 11]) subject.onSent(at(index), { bytes: 1, nowMs: 500 });
   subject.maybeAdvance(at(10), 900);
@@ -91,7 +91,7 @@ Deno.test("an old append is not lost as long as acknowledgements come in", () =>
 });
 
 //
-Deno.test("each change of state clears the window", () => {
+Deno.test("every progress state transition clears the in-flight window", () => {
   for (
     const change of [
       (subject: Progress) => subject.becomeProbe(at(10)),
@@ -107,7 +107,7 @@ Deno.test("each change of state clears the window", () => {
 });
 
 //
-Deno.test("no appends are sent beside a snapshot, which begins at its first byte", () => {
+Deno.test("the snapshot state blocks appends and starts at offset 0", () => {
   const subject = replicating();
   subject.becomeSnapshot(snapshot([9, 1]));
   assertEquals(subject.maySend(), false);

@@ -16,7 +16,7 @@ function isMajority(voters: readonly NodeId[], who: (voter: NodeId) => boolean):
 }
 
 // [E-9]
-Deno.test("a majority is more than half, for one voter to nine", () => {
+Deno.test("majorityOf returns the smallest count above half for 1 to 9 voters", () => {
   for (let count = 1; count <= 9; count++) {
     let slow = 0;
     while (slow * 2 <= count) slow++;
@@ -44,7 +44,7 @@ Deno.test("the quorum value is the largest that a majority has reached, for any 
 });
 
 // [M-3]
-Deno.test("with two joint configurations a value needs a majority of each", () => {
+Deno.test("in a joint configuration, quorumValue requires a majority of both the old and new voters", () => {
   const some = NAMES.slice(0, 4);
   for (const incoming of subsets(some)) {
     for (const outgoing of subsets(some)) {
@@ -61,13 +61,13 @@ Deno.test("with two joint configurations a value needs a majority of each", () =
 });
 
 // [C-1]
-Deno.test("a configuration without voters decides nothing", () => {
+Deno.test("a configuration without voters has no quorum value and loses every election", () => {
   assertEquals(quorumValue(configuration([]), () => 7), -Infinity);
   assertEquals(voteResult(configuration([]), new Map()), "lost");
 });
 
 // [E-9]
-Deno.test("an election is won, lost or open exactly as the votes say", () => {
+Deno.test("voteResult returns won, lost or open correctly for every combination of votes from up to 5 voters", () => {
   for (let size = 1; size <= 5; size++) {
     const voters = NAMES.slice(0, size);
     for (const answers of tuples([true, false, undefined], size)) {
@@ -97,7 +97,7 @@ Deno.test("a node is a voter if either half of a joint configuration names it", 
 });
 
 // [E-2]
-Deno.test("the later last term makes a log more up to date, then the greater index (E8)", () => {
+Deno.test("isUpToDate compares logs by last term first, then by last index (E8)", () => {
   const logs: Pair[] = [];
   for (let index = 0; index <= 4; index++) {
     for (let term = 0; term <= 4; term++) logs.push([index, term]);

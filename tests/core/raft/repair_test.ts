@@ -42,7 +42,7 @@ Deno.test("a node with a corrupt entry does not campaign, however long there is 
 
 // [E-13]
 // [X-1]
-Deno.test("a node with a corrupt entry does not campaign at the leader's request", () => {
+Deno.test("a node with a corrupt entry ignores the leader's timeout_now", () => {
   const harness = damaged().receive("n2", heartbeat(3)).sync().quiet();
   harness.receive("n2", timeoutNow(3));
   assertEquals([harness.sync().take(), harness.node.role], [[], "follower"]);
@@ -50,7 +50,7 @@ Deno.test("a node with a corrupt entry does not campaign at the leader's request
 
 // [D-6]
 // [X-1]
-Deno.test("a node with a corrupt entry votes by the last position in its log", () => {
+Deno.test("a node with a corrupt entry still compares candidates' logs with its full log when voting", () => {
   for (const [last, granted] of [[[3, 2], false], [[4, 3], true]] as const) {
     const harness = damaged().wait(1_000).receive("n2", preVoteRequest(4, last));
     harness.receive("n2", voteRequest(4, last)).sync();
@@ -63,7 +63,7 @@ Deno.test("a node with a corrupt entry votes by the last position in its log", (
 
 // [D-6]
 // [X-2] [X-4]
-Deno.test("an append after a corrupt entry is refused with the position before that", () => {
+Deno.test("a follower rejects an append past a corrupt entry and hints at the last intact position before it", () => {
   const harness = damaged();
   harness.receive("n2", append(3, { previous: [4, 3], entries: [3], commit: 4 })).sync();
   assertEquals(harness.take(), ["n2 <- append_rejected t3 at=4 hint=1/1 damaged"]);
@@ -72,7 +72,7 @@ Deno.test("an append after a corrupt entry is refused with the position before t
 
 // [D-6]
 // [X-2]
-Deno.test("no entry from a corrupt one on is applied, whatever the leader has committed", () => {
+Deno.test("a follower applies only the entries before a corrupt entry, whatever the leader has committed", () => {
   const harness = damaged().receive("n2", heartbeat(3, { commit: 4 }));
   assertEquals(harness.committed.map(({ index }) => Number(index)), [1]);
 });
@@ -90,7 +90,7 @@ Deno.test("an append with a copy of a corrupt entry repairs the log, and is ackn
 });
 
 // [D-7]
-Deno.test("a corrupt entry that another leader replaces is not repaired", () => {
+Deno.test("a corrupt entry that a new leader overwrites needs no repair", () => {
   const harness = damaged();
   harness.receive("n2", append(3, { previous: [1, 1], entries: [3, 3] })).sync();
   assertEquals([harness.terms(), harness.node.repair.isWhole], [[1, 3, 3], true]);
@@ -99,7 +99,7 @@ Deno.test("a corrupt entry that another leader replaces is not repaired", () => 
 
 // [D-6]
 // [X-3]
-Deno.test("an entry is supplied and restored by index and term alone, without a leader", () => {
+Deno.test("a corrupt entry is restored from a peer's entry with the same index and term, without a leader", () => {
   const [first, second, third, fourth] = entries(0, [1, 2, 2, 3]) as [Entry, Entry, Entry, Entry];
   const peer = new RaftHarness({ term: 9, stored: withLost([first, second, third], [3]) });
   const harness = new RaftHarness({
@@ -122,7 +122,7 @@ Deno.test("an entry is supplied and restored by index and term alone, without a 
 
 // [D-6]
 // [X-3]
-Deno.test("whichever entries are corrupt, a node requests only those, and is intact with them", () => {
+Deno.test("for any set of corrupt entries, a node requests exactly those and is fully repaired by them", () => {
   const held = entries(0, [1, 2, 2, 3, 3]);
   for (let choice = 1; choice < 1 << held.length; choice++) {
     const lost = held.filter((_, place) => choice & 1 << place);
@@ -167,7 +167,7 @@ Deno.test("corrupt entries that a snapshot covers need no repair", () => {
 
 // [D-7]
 // [X-2]
-Deno.test("a node without its state refuses every append until it has a snapshot", () => {
+Deno.test("a node that lost its snapshot rejects every append as damaged", () => {
   const harness = stateless();
   for (const previous of [[7, 3], [5, 2], [0, 0]] as const) {
     harness.receive("n2", append(3, { previous, entries: previous[0] === 0 ? [1] : [3] }));
@@ -178,7 +178,7 @@ Deno.test("a node without its state refuses every append until it has a snapshot
 
 // [D-7]
 // [X-5]
-Deno.test("a node without its state installs a snapshot that reaches its log, and no older one", () => {
+Deno.test("a node that lost its snapshot installs a snapshot only if it reaches the start of its log", () => {
   const harness = stateless();
   const request = (last: readonly [number, number]) => ({
     type: "snapshot_request" as const,
@@ -198,7 +198,7 @@ Deno.test("a node without its state installs a snapshot that reaches its log, an
 
 // [D-6]
 // [X-4]
-Deno.test("a leader counts a damaged follower only up to its last intact entry, and sends the rest again", () => {
+Deno.test("a leader resends from a damaged follower's last intact entry, even entries it had acknowledged", () => {
   const harness = new RaftHarness({ term: 1, log: [1, 1] }).becomeLeader().sync();
   harness.receive("n2", { ...rejected(2, { index: 2, hint: [0, 0] }), isDamaged: false }).quiet();
   const accept = { type: "append_accepted", term: harness.node.term, matchIndex: 3 } as never;
@@ -210,7 +210,7 @@ Deno.test("a leader counts a damaged follower only up to its last intact entry, 
 });
 
 // [D-7]
-Deno.test("a leader sends its snapshot to a follower that lost its state, at once or when there is one", () => {
+Deno.test("a leader starts a snapshot transfer to a follower that lost its state, if it has a snapshot", () => {
   const bare = new RaftHarness({ term: 1, log: [1] }).becomeLeader();
   bare.receive("n2", rejected(2, { index: 1, hint: [0, 0], isDamaged: true }));
   assertEquals(bare.take().length, 1);

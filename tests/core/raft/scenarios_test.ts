@@ -18,7 +18,7 @@ function transcriptOf(script: string): string {
 
 for (const { name } of [...Deno.readDirSync(DIRECTORY)].sort((a, b) => a.name < b.name ? -1 : 1)) {
   if (!name.endsWith(".txt")) continue;
-  Deno.test(`the scenario ${name} plays as written`, () => {
+  Deno.test(`the Raft scenario ${name} produces its recorded transcript`, () => {
     const file = new URL(name, DIRECTORY);
     const script = Deno.readTextFileSync(file);
     const transcript = transcriptOf(script);

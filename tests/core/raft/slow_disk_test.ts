@@ -66,13 +66,13 @@ function stepDownOf(harness: RaftHarness): readonly [number, string | null] {
 }
 
 // [E-13]
-Deno.test("a leader gives way after an election timeout only to a whole quorum that is faster", () => {
+Deno.test("a leader with a hung disk steps down as slow_disk if followers commit without it, else as stalled_disk", () => {
   assertEquals(stepDownOf(store(write(leader(5)), ["n2", "n3", "n4"])), [1_000, "slow_disk"]);
   assertEquals(stepDownOf(store(write(leader(5)), ["n2", "n3"])), [1_000, "stalled_disk"]);
 });
 
 // [E-13]
-Deno.test("equally slow disks depose no leader that was elected on them", () => {
+Deno.test("a leader elected on slow disks does not step down while all disks stay equally slow", () => {
   for (const size of [1, 3]) {
     const harness = commit(slowLeader(1_500, size), [1_500, 6_000, 1_500, 0, 1_500]);
     assertEquals([harness.node.role, harness.node.stepDownReason], ["leader", null]);
@@ -80,14 +80,14 @@ Deno.test("equally slow disks depose no leader that was elected on them", () => 
 });
 
 // [E-13]
-Deno.test("followers are not faster because they began a batch earlier", () => {
+Deno.test("a leader does not step down when equally slow followers finish a batch first because they started earlier", () => {
   const harness = write(write(slowLeader(1_200)));
   store(pass(harness, 1_200).syncOnce());
   assertEquals(pass(harness, 1_200).node.role, "leader");
 });
 
 // [E-20]
-Deno.test("a leader whose disk holds up all commits takes no commands, and ends its term later", () => {
+Deno.test("a leader whose disk blocks all commits is marked stalled after an election timeout and steps down later", () => {
   for (const size of [1, 3]) {
     const harness = write(slowLeader(500, size));
     assertEquals(pass(harness, 950).node.isStalled, false);
@@ -97,7 +97,7 @@ Deno.test("a leader whose disk holds up all commits takes no commands, and ends 
 });
 
 // [E-20]
-Deno.test("a stall of quick disks ends the term after an election timeout, also after slow syncs", () => {
+Deno.test("when normally fast disks stall, the leader steps down after an election timeout, despite earlier slow syncs", () => {
   for (
     const harness of [commit(leader(), [900, 900, 900]), commit(slowLeader(1_500), [0, 0, 900])]
   ) {
@@ -106,13 +106,13 @@ Deno.test("a stall of quick disks ends the term after an election timeout, also 
 });
 
 // [E-20]
-Deno.test("a stall of slow disks ends the term after 6.5 s, or after two of their usual batches", () => {
+Deno.test("when normally slow disks stall, the leader steps down after 6.5 s or twice the usual sync time if longer", () => {
   assertEquals(stepDownOf(write(commit(slowLeader(1_500), [6_000]))), [6_500, "stalled_disk"]);
   assertEquals(stepDownOf(write(slowLeader(8_000))), [16_000, "stalled_disk"]);
 });
 
 // [E-20]
-Deno.test("a leader with a slow disk takes commands while its followers commit them", () => {
+Deno.test("a leader with a slow disk is not marked stalled while its followers keep committing", () => {
   const harness = slowLeader(700);
   for (let count = 0; count < 6; count++) {
     pass(write(harness), 700);
@@ -122,7 +122,7 @@ Deno.test("a leader with a slow disk takes commands while its followers commit t
 });
 
 // [E-20]
-Deno.test("a late batch of a quick disk is no stall while the followers commit", () => {
+Deno.test("follower commits postpone the step-down of a leader whose normally fast disk is stuck on a batch", () => {
   const afterCommits = (count: number) => {
     const harness = leader();
     for (let at = 0; at < count; at++) store(pass(write(harness), 700));
@@ -133,7 +133,7 @@ Deno.test("a late batch of a quick disk is no stall while the followers commit",
 });
 
 // [T-2]
-Deno.test("a transfer allows for the syncs of its target", () => {
+Deno.test("on slow disks, the leadership transfer timeout is extended by the target's sync time", () => {
   const harness = write(slowLeader(1_200));
   harness.node.transferLeadership("n2" as NodeId);
   store(pass(harness, 2_400).sync().quiet());
@@ -150,7 +150,7 @@ function candidate(syncMs: number): RaftHarness {
 }
 
 // [E-21]
-Deno.test("a candidate waits for the syncs of its voters, also after a refusal", () => {
+Deno.test("on slow disks, a candidate extends its election timeout by the voters' sync time, even after a rejection", () => {
   assertEquals(candidate(1_200).wait(2_350).node.role, "candidate");
   const refused = candidate(1_200).receive("n2", vote(4, false));
   assertEquals(refused.wait(2_350).node.role, "candidate");
@@ -158,12 +158,12 @@ Deno.test("a candidate waits for the syncs of its voters, also after a refusal",
 });
 
 // [E-21]
-Deno.test("one stall of its disk delays a candidate's next attempt only by seconds", () => {
+Deno.test("a single 30 s disk stall delays a candidate's next campaign by at most 6 s", () => {
   assertEquals(candidate(30_000).wait(6_000).node.role, "pre_candidate");
 });
 
 // [E-21]
-Deno.test("a node that grants a pre-vote waits for the candidate's sync, but only once", () => {
+Deno.test("granting a pre-vote delays a node's own campaign by the candidate's disk sync time, but only once", () => {
   const harness = new RaftHarness({ term: 3 });
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3] })).wait(900).sync();
   harness.node.onPeerDown("n2" as NodeId);
@@ -174,7 +174,7 @@ Deno.test("a node that grants a pre-vote waits for the candidate's sync, but onl
 });
 
 // [E-21]
-Deno.test("a late vote wins the election of its term", () => {
+Deno.test("a vote that arrives after the election timed out still wins the election of its term", () => {
   const harness = candidate(0).wait(5_000);
   assertEquals(harness.node.role, "pre_candidate");
   assertEquals(harness.receive("n2", vote(3, true)).node.role, "pre_candidate");
@@ -184,7 +184,7 @@ Deno.test("a late vote wins the election of its term", () => {
 });
 
 // [E-21]
-Deno.test("a late vote wins no term that has had a leader", () => {
+Deno.test("late votes do not win a term that already had a leader", () => {
   for (const message of [vote(4, true), heartbeat(4)]) {
     const harness = candidate(0).receive("n2", message).sync().wait(5_000);
     harness.receive("n2", vote(4, true)).receive("n3", vote(4, true));
@@ -193,7 +193,7 @@ Deno.test("a late vote wins no term that has had a leader", () => {
 });
 
 // [E-17]
-Deno.test("a voter grants no pre-vote ahead of its vote", () => {
+Deno.test("a voter does not respond to a pre-vote request while its vote is not yet durable", () => {
   const harness = new RaftHarness({ term: 3 }).receive("n2", voteRequest(4, [0, 0]));
   assertEquals(harness.receive("n2", preVoteRequest(5, [0, 0])).take(), []);
   assertEquals(harness.sync().receive("n2", preVoteRequest(5, [0, 0])).take(), [
@@ -203,7 +203,7 @@ Deno.test("a voter grants no pre-vote ahead of its vote", () => {
 });
 
 // [E-17]
-Deno.test("a voter does not campaign while its vote waits behind another batch", () => {
+Deno.test("a voter does not campaign while its vote is queued behind another disk write", () => {
   const timing = { electionTimeoutMsMax: 1_001 };
   const harness = new RaftHarness({ term: 3, timing }).receive("n3", preVote(4, false));
   harness.receive("n2", voteRequest(5, [0, 0])).wait(900).syncOnce().wait(900);
@@ -211,7 +211,7 @@ Deno.test("a voter does not campaign while its vote waits behind another batch",
 });
 
 // [E-22]
-Deno.test("a stalled leader delays its campaign while it writes the entries that queued up", () => {
+Deno.test("a leader deposed by a disk stall delays its campaign while it writes its queued entries", () => {
   const catchingUp = () => {
     const harness = write(write(leader()));
     assertEquals(stepDownOf(harness), [1_000, "stalled_disk"]);
@@ -223,7 +223,7 @@ Deno.test("a stalled leader delays its campaign while it writes the entries that
 });
 
 // [E-11] [E-22]
-Deno.test("a busy disk that has not hung delays no campaign", () => {
+Deno.test("a disk write in progress does not delay a campaign if the disk has not hung", () => {
   const harness = new RaftHarness({ term: 3 });
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3] })).wait(900).sync();
   harness.receive("n2", append(3, { previous: [1, 3], entries: [3] }));
@@ -232,7 +232,7 @@ Deno.test("a busy disk that has not hung delays no campaign", () => {
 });
 
 // [E-21]
-Deno.test("a node that grants a pre-vote during its first slow batch allows for slow syncs", () => {
+Deno.test("a node that grants a pre-vote during its first slow disk write delays its own campaign accordingly", () => {
   const harness = new RaftHarness({ term: 3 });
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3] })).wait(900);
   harness.receive("n2", heartbeat(3)).wait(300).receive("n2", preVoteRequest(4, [1, 3]));
@@ -246,7 +246,7 @@ function successorsOf({ sent }: RaftHarness): string[] {
 }
 
 // [E-13] [M-8]
-Deno.test("a leader with a hung disk passes over a voter whose last entries were deferred", () => {
+Deno.test("a leader with a hung disk does not pick as successor a voter whose latest appends were deferred", () => {
   const harness = new RaftHarness({ term: 1, size: 5, windows: DEFERRING_FLOW_CONTROL });
   store(harness.becomeLeader().sync()).wait(10);
   pass(store(write(harness)), 950).wait(49);
@@ -256,7 +256,7 @@ Deno.test("a leader with a hung disk passes over a voter whose last entries were
 });
 
 // [E-13] [M-8]
-Deno.test("a leader with a hung disk passes over a voter that stores none of its last entries", () => {
+Deno.test("a leader with a hung disk does not pick as successor a voter that has not acknowledged its latest entries", () => {
   const harness = store(write(leader(5)), ["n3", "n4", "n5"]);
   assertEquals(successorsOf(pass(harness, 1_000)), ["n3"]);
 });

@@ -37,26 +37,26 @@ function sendingSnapshot(): RaftHarness {
 }
 
 // [R-12] [E-18]
-Deno.test("a follower waits for a long message of its leader, and suspects it once the bytes stop", () => {
+Deno.test("a follower does not suspect its leader while a large message is arriving, only after the bytes stop", () => {
   const harness = trickle(followerOfN2(), "n2", "inbound");
   assertEquals([harness.wait(450).node.leaderId, harness.take()], ["n2", []]);
   assertEquals(harness.wait(50).node.leaderId, null);
 });
 
 // [R-12]
-Deno.test("neither the bytes of another peer nor its own keep a follower from campaigning", () => {
+Deno.test("bytes from a non-leader peer, or bytes sent to the leader, do not keep a follower from campaigning", () => {
   assertEquals(trickle(followerOfN2(), "n3", "inbound").node.role, "pre_candidate");
   assertEquals(trickle(followerOfN2(), "n2", "outbound").node.role, "pre_candidate");
 });
 
 // [R-12]
-Deno.test("the last bytes of a dead leader do not keep a follower from voting", () => {
+Deno.test("a partly received message from the leader does not keep a follower from granting a pre-vote", () => {
   const harness = trickle(followerOfN2(), "n2", "inbound").receive("n3", preVoteRequest(4, [1, 1]));
   assertEquals(harness.sent[0]?.message, preVote(4, true));
 });
 
 // [R-12] [E-12]
-Deno.test("a leader stays while the link to its quorum carries a long message, and no longer", () => {
+Deno.test("a leader does not step down while a large message to or from its quorum is progressing, only after it stops", () => {
   for (const direction of ["inbound", "outbound"] as const) {
     const harness = trickle(leader(), "n2", direction);
     assertEquals(harness.node.role, "leader");
@@ -65,7 +65,7 @@ Deno.test("a leader stays while the link to its quorum carries a long message, a
 });
 
 // [R-12] [R-8]
-Deno.test("a leader does not repeat a slow append when a heartbeat is answered before it", () => {
+Deno.test("a leader does not resend an append still in transit when a heartbeat response overtakes it", () => {
   const harness = leader();
   harness.node.propose(new Uint8Array(1));
   trickle(harness.drain().sync(), "n2", "outbound").quiet();
@@ -75,14 +75,14 @@ Deno.test("a leader does not repeat a slow append when a heartbeat is answered b
 });
 
 // [R-12] [S-2]
-Deno.test("a leader repeats a chunk only after its bytes have stopped", () => {
+Deno.test("a leader resends a snapshot chunk only after its transmission has stopped progressing", () => {
   const harness = trickle(sendingSnapshot(), "n2", "outbound");
   assertEquals(harness.tasks.length, 1);
   assertEquals(harness.wait(1_000).tasks.length, 2);
 });
 
 // [S-3]
-Deno.test("a leader delays its next snapshot until a slow follower has passed the newest", () => {
+Deno.test("a leader delays its next snapshot until a slow follower has caught up to the newest snapshot", () => {
   const harness = sendingSnapshot();
   const isDelayed = () => harness.node.snapshotDemandAt(harness.node.commitIndex).isOlderOnItsWay;
   harness.node.onSnapshotSaved(snapshot([11, 2]));

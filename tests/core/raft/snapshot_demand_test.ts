@@ -36,14 +36,14 @@ function leaderWithHelpless(): RaftHarness {
 }
 
 // [X-5]
-Deno.test("a follower whose log starts after the offered snapshot names the index that it needs", () => {
+Deno.test("a follower whose log starts after the offered snapshot responds with the snapshot index it needs", () => {
   const harness = new RaftHarness({ term: 3, base: [5, 2], log: [3, 3] });
   harness.receive("n2", chunk(3, { meta: snapshot([4, 2]) }));
   assertEquals(harness.take(), ["n2 <- snapshot_response t3 index=5 next=0"]);
 });
 
 // [X-5]
-Deno.test("a snapshot that reaches the follower's log is needed, and sent as soon as there is one", () => {
+Deno.test("a leader asks for a snapshot that reaches a damaged follower's log, and sends it once it is saved", () => {
   const harness = leaderWithHelpless();
   assertEquals([10, 11, 12].map((index) => isNeeded(harness, index)), [false, true, true]);
   harness.node.onSnapshotSaved(snapshot([10, 1]));
@@ -59,7 +59,7 @@ Deno.test("a snapshot that reaches the follower's log is needed, and sent as soo
 });
 
 // [X-5]
-Deno.test("a follower that refuses a snapshot is sent the newest if that reaches its log", () => {
+Deno.test("a late rejection of an older snapshot neither restarts the transfer nor asks for another snapshot", () => {
   const harness = leaderWithHelpless();
   harness.receive("n3", accepted(2, 13));
   harness.node.onSnapshotSaved(snapshot([13, 2]));
@@ -86,7 +86,7 @@ Deno.test("a leader without a snapshot takes one for a follower that lost its st
 });
 
 // [X-5]
-Deno.test("after a full disk it is tried again after a while, not at every answer", () => {
+Deno.test("after a failed snapshot, a leader waits 16 election timeouts before asking for another for a follower", () => {
   const harness = leaderWithHelpless();
   harness.node.onSnapshotFailed();
   harness.receive("n2", chunkAnswer(2, { index: 11, next: 0 }));
@@ -97,14 +97,14 @@ Deno.test("after a full disk it is tried again after a while, not at every answe
 });
 
 // [X-5]
-Deno.test("a follower that acknowledges entries no longer waits for a snapshot", () => {
+Deno.test("a leader stops asking for a snapshot for a follower once that follower acknowledges entries", () => {
   const harness = leaderWithHelpless();
   harness.receive("n2", accepted(2, 12));
   assertEquals(isNeeded(harness, 12), false);
 });
 
 // [X-5]
-Deno.test("a node that does not lead takes no snapshots for others", () => {
+Deno.test("a deposed leader stops asking for a snapshot for a damaged follower", () => {
   const harness = leaderWithHelpless();
   harness.receive("n3", append(3, { previous: [12, 1], entries: [3] }));
   assertEquals(isNeeded(harness, 12), false);

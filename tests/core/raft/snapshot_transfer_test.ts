@@ -72,7 +72,7 @@ Deno.test("a chunk that was lost is sent again within an election timeout", () =
 });
 
 // [S-2]
-Deno.test("an unanswered chunk is sent again after longer and longer times", () => {
+Deno.test("an unacknowledged snapshot chunk is resent with increasing backoff", () => {
   const harness = leaderWithLaggard().sync();
   let sent = 0;
   const sentDuring = (ms: number) => {
@@ -100,7 +100,7 @@ Deno.test("a follower that connects again gets the rest of the snapshot at once"
 });
 
 // [S-3]
-Deno.test("a snapshot that was replaced while it was sent starts over with the newest", () => {
+Deno.test("a snapshot transfer restarts with the newest snapshot if the one being sent was replaced", () => {
   const harness = leaderWithLaggard();
   harness.node.onSnapshotSaved(snapshot([12, 1]));
   harness.tasks = [];
@@ -110,7 +110,7 @@ Deno.test("a snapshot that was replaced while it was sent starts over with the n
 });
 
 // [S-3]
-Deno.test("a leader knows that an active follower is being sent an older snapshot", () => {
+Deno.test("isOlderOnItsWay is true only while a responsive follower is receiving an outdated snapshot", () => {
   const harness = leaderWithLaggard().sync();
   assertEquals(isOlderOnItsWay(harness), false);
   harness.node.onSnapshotSaved(snapshot([11, 1]));
@@ -122,14 +122,14 @@ Deno.test("a leader knows that an active follower is being sent an older snapsho
 });
 
 // [S-1]
-Deno.test("a late answer about another snapshot changes nothing", () => {
+Deno.test("a leader ignores a late response about a different snapshot", () => {
   const harness = leaderWithLaggard();
   harness.receive("n2", chunkAnswer(2, { index: 7, next: 4, installed: true }));
   assertEquals(harness.take(), []);
 });
 
 // [S-1]
-Deno.test("the follower corrects an offset that is out of date", () => {
+Deno.test("a leader resumes from the lower offset that a follower reports, but only after the chunk timeout", () => {
   const harness = leaderWithLaggard(6).sync();
   readChunk(harness);
   harness.receive("n2", chunkAnswer(2, { index: 10, next: 4 }));
@@ -145,7 +145,7 @@ Deno.test("the follower corrects an offset that is out of date", () => {
   assertEquals(readChunk(harness).take(), ["n2 <- snapshot_request t2 last=10/1 offset=4"]);
 });
 
-Deno.test("duplicated answers cause no further chunks", () => {
+Deno.test("duplicate snapshot responses do not trigger extra chunks", () => {
   const harness = leaderWithLaggard(6);
   readChunk(harness);
   const answer = chunkAnswer(2, { index: 10, next: 2 });
@@ -156,7 +156,7 @@ Deno.test("duplicated answers cause no further chunks", () => {
 });
 
 // [S-1]
-Deno.test("each stored chunk is answered with the next offset", () => {
+Deno.test("a follower acknowledges each stored snapshot chunk with the next offset", () => {
   const harness = new RaftHarness({ term: 2 });
   const meta = snapshot([9, 1]);
   harness.receive("n2", chunk(2, { meta, bytes: 2 })).quiet();
@@ -165,7 +165,7 @@ Deno.test("each stored chunk is answered with the next offset", () => {
 });
 
 // [S-5]
-Deno.test("an installed snapshot replaces a log without its last entry", () => {
+Deno.test("installing a snapshot replaces the whole log if the log lacks the snapshot's last entry", () => {
   const harness = followerWithStaged([9, 2]);
   assertEquals(harness.tasks.map(({ kind }) => kind), ["install"]);
   harness.node.onInstalled({ meta: snapshot([9, 2]), ok: true });
@@ -180,7 +180,7 @@ Deno.test("an installed snapshot replaces a log without its last entry", () => {
 });
 
 // [S-5]
-Deno.test("entries after an installed snapshot stay if the log has its last entry (§7, step 6)", () => {
+Deno.test("installing a snapshot keeps later entries if the log contains the snapshot's last entry (§7, step 6)", () => {
   const harness = followerWithStaged([3, 1]);
   harness.node.onInstalled({ meta: snapshot([3, 1]), ok: true });
   harness.drain();
@@ -216,7 +216,7 @@ Deno.test("a corrupt snapshot changes nothing and is requested again", () => {
 });
 
 // [S-9]
-Deno.test("storage never installs a snapshot and writes a batch at once", () => {
+Deno.test("a snapshot installation and a log write never run concurrently", () => {
   const harness = new RaftHarness({ term: 2 });
   const meta = snapshot([9, 1]);
   harness.receive("n2", append(2, { previous: [0, 0], entries: [1] }));
@@ -232,7 +232,7 @@ Deno.test("storage never installs a snapshot and writes a batch at once", () => 
 });
 
 // [S-9]
-Deno.test("during an installation appends are ignored, and the commit index stays", () => {
+Deno.test("while installing a snapshot, a follower ignores appends and does not advance its commit index", () => {
   const harness = followerWithStaged([9, 1]);
   harness.receive("n2", append(2, { previous: [5, 1], entries: [2], commit: 6 }));
   harness.receive("n2", heartbeat(2, { commit: 5 }));
@@ -241,13 +241,13 @@ Deno.test("during an installation appends are ignored, and the commit index stay
 });
 
 // [E-13]
-Deno.test("a node whose log is being replaced does not campaign", () => {
+Deno.test("a node that is installing a snapshot does not campaign", () => {
   const harness = followerWithStaged([9, 1]);
   assertEquals(harness.wait(10_000).node.role, "follower");
 });
 
 // [S-9]
-Deno.test("a term that changes during an installation does not disturb it", () => {
+Deno.test("a snapshot installation completes even if the term changes meanwhile", () => {
   const harness = followerWithStaged([9, 1]);
   harness.receive("n3", heartbeat(4)).quiet();
   harness.node.onInstalled({ meta: snapshot([9, 1]), ok: true });
@@ -268,7 +268,7 @@ Deno.test("a node that has become leader does not install a received snapshot", 
 });
 
 // [D-3]
-Deno.test("a follower confirms an installation only once it is durable", () => {
+Deno.test("a follower reports a snapshot as installed only once the entries it covers are durable", () => {
   const harness = new RaftHarness({ term: 2 });
   harness.receive("n2", append(2, { previous: [0, 0], entries: [1, 1, 1], commit: 3 }));
   harness.quiet().receive("n2", chunk(2, { meta: snapshot([3, 1]) }));
@@ -280,7 +280,7 @@ Deno.test("a follower confirms an installation only once it is durable", () => {
 });
 
 // [S-9]
-Deno.test("committed entries that wait for an installation do not request another drain", () => {
+Deno.test("drain() does not report hasMore for committed entries blocked by a snapshot installation", () => {
   const harness = new RaftHarness({ term: 2 });
   const terms = Array.from({ length: 600 }, () => 2);
   harness.receive("n2", append(2, { previous: [0, 0], entries: terms })).sync();
@@ -292,21 +292,21 @@ Deno.test("committed entries that wait for an installation do not request anothe
 });
 
 // [S-8]
-Deno.test("an append right at the boundary of a snapshot is accepted (R5)", () => {
+Deno.test("a follower accepts an append whose previous entry is the snapshot's last entry (R5)", () => {
   const harness = new RaftHarness({ term: 2, snapshot: snapshot([9, 1]) });
   harness.receive("n2", append(2, { previous: [9, 1], entries: [2] })).sync();
   assertEquals(harness.take(), ["n2 <- append_accepted t2 match=10"]);
 });
 
 // [S-8]
-Deno.test("a leader replicates right from the boundary of its snapshot (R5)", () => {
+Deno.test("a leader sends entries, not a snapshot, to a follower whose log ends at the snapshot's last entry (R5)", () => {
   const harness = new RaftHarness({ term: 1, snapshot: snapshot([9, 1]), log: [1] }).becomeLeader();
   harness.receive("n2", rejected(2, { index: 10, hint: [9, 1] }));
   assertEquals(harness.take(), ["n2 <- append_request t2 prev=9/1 [1,2] commit=9"]);
 });
 
 // [R-4]
-Deno.test("a request from before the snapshot is no conflict (R3)", () => {
+Deno.test("a follower accepts an append that starts before its snapshot (R3)", () => {
   const harness = new RaftHarness({ term: 2, snapshot: snapshot([9, 1]), log: [1, 1] });
   harness.receive("n2", append(2, { previous: [4, 1], entries: [1, 1, 1] })).sync();
   assertEquals(harness.take(), ["n2 <- append_accepted t2 match=9"]);
@@ -321,7 +321,7 @@ function held(harness: RaftHarness, indexes: readonly number[]): boolean[] {
 }
 
 // [S-10]
-Deno.test("of the entries that a snapshot covers only the last ones stay in memory", () => {
+Deno.test("compact keeps in memory only a byte-limited tail of the entries that a snapshot covers", () => {
   const harness = new RaftHarness({ term: 1, log: [1, 1, 1, 1, 1, 1] });
   harness.node.compact(0 as LogIndex, 70);
   assertEquals(held(harness, [0]), [true]);

@@ -34,7 +34,7 @@ Deno.test("a leader steps down at any response of a later term (E21)", () => {
   }
 });
 
-Deno.test("a request of a later term's leader is followed at once", () => {
+Deno.test("a leader becomes a follower of the sender of an append, heartbeat or snapshot of a later term", () => {
   const meta = snapshot([1, 1]);
   for (
     const request of [append(LATER, { previous: [0, 0] }), heartbeat(LATER), chunk(LATER, { meta })]

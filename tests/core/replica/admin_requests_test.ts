@@ -25,7 +25,7 @@ const n3 = "n3" as NodeId;
 const WITHOUT_N3: Partial<MembershipChange> = { remove: [n3] };
 
 // [M-11]
-Deno.test("a membership change ends when its final configuration is committed", () => {
+Deno.test("a membership change succeeds only when its final configuration is committed", () => {
   const harness = new ReplicaHarness().lead();
   const requestId = harness.changeMembership(WITHOUT_N3);
   const joint = harness.lastIndex;
@@ -41,7 +41,7 @@ Deno.test("a membership change ends when its final configuration is committed", 
   });
 });
 
-Deno.test("a refused membership change has a reason", () => {
+Deno.test("removing an unknown member returns membership_refused with the reason unknown_member", () => {
   const harness = new ReplicaHarness().lead();
   const refused = harness.changeMembership({ remove: ["n9" as NodeId] });
   const reply = harness.replies.find((each) => each.requestId === refused);
@@ -83,7 +83,7 @@ Deno.test("a follower forwards an administrative request to its leader and retur
 });
 
 // [M-11]
-Deno.test("an administrative request waits for a leader, and fails at its deadline without effect", () => {
+Deno.test("an admin request waits for a leader, and fails with no_leader at its deadline", () => {
   const harness = new ReplicaHarness().linked();
   const requestId = harness.changeMembership(WITHOUT_N3, 300);
   assertEquals([harness.take("order_request").length, harness.end(requestId)], [0, null]);
@@ -95,7 +95,7 @@ Deno.test("an administrative request waits for a leader, and fails at its deadli
   assertEquals(harness.end(other), null);
 });
 
-Deno.test("an administrative request that met no leader is forwarded to the next one", () => {
+Deno.test("an admin request rejected with not_leader is forwarded to the next leader", () => {
   const harness = new ReplicaHarness().linked().follow(1);
   const requestId = harness.changeMembership(WITHOUT_N3);
   const end = { kind: "failed", reason: "not_leader" } as const;
@@ -109,7 +109,7 @@ Deno.test("an administrative request that met no leader is forwarded to the next
 });
 
 // [M-11]
-Deno.test("an administrative request is sent again under its id if the connection to the leader returns", () => {
+Deno.test("a forwarded admin request is resent with the same id after reconnecting to the leader", () => {
   const harness = new ReplicaHarness().linked().follow(1);
   const lost = harness.changeMembership(WITHOUT_N3);
   const late = harness.changeMembership(WITHOUT_N3, 50);
@@ -151,7 +151,7 @@ Deno.test("a leader executes a forwarded administrative request once and respond
 });
 
 // [M-11]
-Deno.test("a node that does not lead in the intended term returns an administrative request", () => {
+Deno.test("a node rejects a forwarded admin request unless it is the leader of the request's term", () => {
   const refusal = { kind: "failed", reason: "not_leader" } as const;
   const harness = new ReplicaHarness().lead();
   harness.receive("n2", orderOf(1, { term: 9 as Term }));
@@ -164,7 +164,7 @@ Deno.test("a node that does not lead in the intended term returns an administrat
 });
 
 // [M-11]
-Deno.test("a leadership transfer ends when another node leads, and other requests wait meanwhile", () => {
+Deno.test("a leadership transfer succeeds once the target leads, and other admin requests wait until then", () => {
   const harness = new ReplicaHarness().lead();
   const requestId = harness.transfer(n2);
   const order = harness.changeMembership(WITHOUT_N3);
@@ -177,7 +177,7 @@ Deno.test("a leadership transfer ends when another node leads, and other request
 });
 
 // [T-3]
-Deno.test("a failed leadership transfer has a reason", () => {
+Deno.test("a failed leadership transfer reports unknown_member, not_a_voter or not_taken_over", () => {
   const harness = new ReplicaHarness().lead();
   const reasonOf = (requestId: number) => {
     const reply = harness.replies.find((each) => each.requestId === requestId);
@@ -197,7 +197,7 @@ Deno.test("a failed leadership transfer has a reason", () => {
   assertEquals(alone.end(alone.transfer(null)), "transfer_refused");
 });
 
-Deno.test("a node knows that it was removed once that is committed, and not while it joins", () => {
+Deno.test("isRemoved becomes true once the node's removal is committed, but not for a node that is still joining", () => {
   const harness = new ReplicaHarness().linked();
   const without = configurationOf(members(3).members.filter(({ id }) => id !== "n1"));
   const request = append(1, { previous: [0, 0], commit: 0 });
@@ -218,7 +218,7 @@ Deno.test("a node that knows of no members never campaigns", () => {
 });
 
 // [M-11]
-Deno.test("a change whose entry was replaced goes to the next leader", () => {
+Deno.test("a membership change whose entry was overwritten is forwarded to the next leader", () => {
   const harness = new ReplicaHarness().lead();
   const requestId = harness.changeMembership(WITHOUT_N3);
   harness.receive("n2", append(2, { previous: [1, 1], entries: [2], commit: 2 }));
@@ -226,7 +226,7 @@ Deno.test("a change whose entry was replaced goes to the next leader", () => {
 });
 
 // [M-11]
-Deno.test("a change that the next leader completes succeeds at the node that began it", () => {
+Deno.test("a membership change that the next leader completes succeeds at the node that began it", () => {
   const harness = new ReplicaHarness().lead();
   const requestId = harness.changeMembership(WITHOUT_N3);
   harness.receive("n2", append(2, { previous: [2, 1], entries: [2], commit: 3 }));
@@ -237,7 +237,7 @@ Deno.test("a change that the next leader completes succeeds at the node that beg
   assertEquals(harness.end(requestId), "membership_changed");
 });
 
-Deno.test("the outcome of a change is unknown if a snapshot replaced its entry", () => {
+Deno.test("the outcome of a membership change is unknown if a snapshot replaced its entry", () => {
   const harness = new ReplicaHarness().lead();
   const requestId = harness.changeMembership(WITHOUT_N3);
   const meta = snapshot([9, 2]);
@@ -249,7 +249,7 @@ Deno.test("the outcome of a change is unknown if a snapshot replaced its entry",
 });
 
 // [M-11]
-Deno.test("a change that is incomplete at its deadline times out and may still take effect", () => {
+Deno.test("a membership change that is incomplete at its deadline times out but is not rolled back", () => {
   const harness = new ReplicaHarness().lead();
   const requestId = harness.changeMembership(WITHOUT_N3, 300);
   harness.wait(400);
@@ -258,7 +258,7 @@ Deno.test("a change that is incomplete at its deadline times out and may still t
 });
 
 // [T-4]
-Deno.test("a node that stops takes no change", () => {
+Deno.test("a stopping node rejects a membership change", () => {
   const harness = new ReplicaHarness().lead().step({ kind: "stop" });
   assertEquals(harness.end(harness.changeMembership(WITHOUT_N3)), "stopping");
 });

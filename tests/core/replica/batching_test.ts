@@ -17,7 +17,7 @@ function writing(): ReplicaHarness {
 const sizes = (requests: readonly AppendRequest[]) => requests.map(({ entries }) => entries.length);
 
 // [P-6]
-Deno.test("commands that come while the leader writes are the next batch, sent when it is through", () => {
+Deno.test("commands proposed during the leader's disk write are sent as one batch when that write completes", () => {
   const harness = writing();
   for (const text of ["b", "c", "d"]) harness.propose(text);
   assertEquals(harness.take("append_request"), []);
@@ -26,7 +26,7 @@ Deno.test("commands that come while the leader writes are the next batch, sent w
 });
 
 // [P-6]
-Deno.test("commands do not wait for a disk that takes long", () => {
+Deno.test("queued commands are replicated after 5 ms even if the leader's disk write has not completed", () => {
   const harness = writing();
   harness.propose("b");
   harness.nowMs += 5;
@@ -35,7 +35,7 @@ Deno.test("commands do not wait for a disk that takes long", () => {
 });
 
 // [P-6]
-Deno.test("the commit index travels with the next batch, or after the write", () => {
+Deno.test("a leader delays the heartbeat with a new commit index until its current disk write completes", () => {
   const harness = writing();
   const { lastIndex, replica: { term } } = harness;
   harness.receive("n2", accepted(term, lastIndex)).receive("n3", accepted(term, lastIndex));
@@ -51,7 +51,7 @@ Deno.test("the commit index travels with the next batch, or after the write", ()
 });
 
 // [P-6]
-Deno.test("followers with equal progress get one message, which is encoded once", () => {
+Deno.test("followers with equal progress share the same append message object", () => {
   const harness = writing();
   for (const text of ["b", "c"]) harness.propose(text);
   harness.sync();

@@ -27,7 +27,7 @@ function commit(harness: ReplicaHarness): void {
 }
 
 // [Q-13]
-Deno.test("a node applies its log up to the recorded entry without a leader, and no further", () => {
+Deno.test("on restart, a node replays its log up to the persisted lastApplied entry without a leader, and no further", () => {
   const harness = new ReplicaHarness({ term: 3, log: LOG, lastApplied: position([4, 3]) }).drain();
   assertEquals([harness.replica.hasState, harness.machine.lines.length], [true, 4]);
   assertEquals(harness.end(harness.awaitState()), "has_state");
@@ -35,7 +35,7 @@ Deno.test("a node applies its log up to the recorded entry without a leader, and
 });
 
 // [Q-13]
-Deno.test("requests wait for their whole time while the node replays its log in slices", () => {
+Deno.test("requests waiting for the startup log replay fail only at their full deadline", () => {
   const harness = new ReplicaHarness({ term: 3, log: LOG, lastApplied: position([5, 3]) });
   harness.isBusy = true;
   const [patient, hasty] = [harness.awaitState(1_000), harness.awaitState(900)];
@@ -47,7 +47,7 @@ Deno.test("requests wait for their whole time while the node replays its log in 
 });
 
 // [Q-13]
-Deno.test("a record that the log does not confirm commits nothing", () => {
+Deno.test("a persisted lastApplied position that does not match the log commits nothing", () => {
   for (const lastApplied of [position([6, 4]), position([4, 4])]) {
     const harness = new ReplicaHarness({ term: 4, log: LOG, lastApplied }).linked();
     assertEquals([harness.replica.hasState, harness.replica.status().commitIndex], [false, 0]);
@@ -59,7 +59,7 @@ Deno.test("a record that the log does not confirm commits nothing", () => {
 });
 
 // [Q-13]
-Deno.test("a node with a damaged entry has its state once a peer has repaired it, also without a leader", () => {
+Deno.test("a node with a corrupt entry finishes its startup replay once a peer supplies the entry, without a leader", () => {
   const stored = entries(0, LOG).map((entry): StoredEntry =>
     entry.index === 2 ? { kind: "lost", index: entry.index, term: entry.term } : entry
   );
@@ -70,7 +70,7 @@ Deno.test("a node with a damaged entry has its state once a peer has repaired it
 });
 
 // [Q-13]
-Deno.test("a node without a record has no state, and records none, until it has applied a read index", () => {
+Deno.test("without a persisted lastApplied, a node is not caught up and persists none until it applies a read index", () => {
   const harness = new ReplicaHarness({ term: 3, lastApplied: null }).linked();
   assertEquals(harness.replica.pendingCount, 0, "its own read keeps no process alive");
   harness.receive("n2", append(3, { previous: [0, 0], entries: LOG, commit: 3 }));
@@ -82,7 +82,7 @@ Deno.test("a node without a record has no state, and records none, until it has 
   assertEquals([harness.end(waiting), harness.recorded], ["has_state", [4]]);
 });
 
-Deno.test("a snapshot that is due during the replay begins at its end", () => {
+Deno.test("a snapshot that becomes due during the startup replay is taken when the replay ends", () => {
   const lastApplied = position([5, 3]);
   const harness = new ReplicaHarness({ term: 3, log: LOG, lastApplied, snapshotLogBytesMin: 1 });
   harness.isBusy = true;
@@ -91,7 +91,7 @@ Deno.test("a snapshot that is due during the replay begins at its end", () => {
   assertEquals(saved.map(({ point }) => point.last), [lastApplied]);
 });
 
-Deno.test("a request that waits for other nodes leaves its client time to ask one of them", () => {
+Deno.test("a request to a node that needs peers to catch up fails early with no_leader, so the client can try another", () => {
   const harness = new ReplicaHarness({ term: 3, log: LOG, lastApplied: null }).linked();
   const [short, long] = [harness.awaitState(1_000), harness.awaitState(60_000)];
   const ends = () => [harness.end(short), harness.end(long)];
@@ -107,7 +107,7 @@ Deno.test("a request that waits for other nodes leaves its client time to ask on
 });
 
 // [Q-13]
-Deno.test("the only voter has its state only with its whole log, with a record or without", () => {
+Deno.test("a single voter is caught up only after applying its whole log, with or without a persisted lastApplied", () => {
   for (const lastApplied of [null, position([2, 3])]) {
     const harness = new ReplicaHarness({ size: 1, term: 3, log: LOG, lastApplied });
     harness.diskHangs = true;
@@ -119,7 +119,7 @@ Deno.test("the only voter has its state only with its whole log, with a record o
 });
 
 // [Q-14]
-Deno.test("a node records its last applied entry once a second, and not while it is idle", () => {
+Deno.test("a node persists its lastApplied position once a second, and not while idle", () => {
   const harness = serving();
   for (let count = 0; count < 25; count++) commit(harness.wait(100));
   assertEquals(harness.recorded, [1, 10, 20]);
@@ -129,7 +129,7 @@ Deno.test("a node records its last applied entry once a second, and not while it
 });
 
 // [Q-14]
-Deno.test("a record waits until its entry is on the node's disk, but not for long", () => {
+Deno.test("persisting lastApplied waits up to 250 ms for that entry to be durable", () => {
   const harness = serving().wait(1_000);
   harness.diskHangs = true;
   commit(harness);

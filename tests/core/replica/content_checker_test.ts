@@ -138,7 +138,7 @@ for (
     ["abaca", ["n2", "n4"], "n1,n3,n5 n2 n4"],
   ] as const
 ) {
-  Deno.test(`of members with the contents ${contents}, ${outvoted.join() || "none"} must stop`, () => {
+  Deno.test(`comparing the members' content hashes ${contents} (a letter each, - is down) stops: ${outvoted.join() || "none"}`, () => {
     const group = new Group(contents).run(10 * ROUND_MS);
     assertEquals(group.outvoted, outvoted);
     assertEquals(group.sides, sides);
@@ -146,25 +146,25 @@ for (
   });
 }
 
-Deno.test("a learner can be outvoted, and outvotes nobody", () => {
+Deno.test("learners whose content hash differs from the only voter's are stopped, even if they outnumber it", () => {
   const learners = ["n2", "n3"] as NodeId[];
   const configuration = { ...votersOf("n1", "n2", "n3"), voters: ["n1" as NodeId], learners };
   assertEquals(new Group("abb").change({ configuration }).run().outvoted, learners);
 });
 
-Deno.test("a joint configuration needs a majority of both halves", () => {
+Deno.test("in a joint configuration, stopping a member for a hash mismatch needs a majority of both halves", () => {
   const configuration = { ...votersOf("n1", "n2", "n3"), votersOutgoing: ["n1" as NodeId] };
   assertEquals(new Group("abb").change({ configuration }).run().outvoted, []);
 });
 
-Deno.test("an idle cluster finds a later change, and remembers the last agreement", () => {
+Deno.test("an idle cluster detects contents that diverge later, and keeps the record of the last agreement", () => {
   const group = new Group("aaa").run();
   const { agreement } = group.get("n1").checker;
   assertEquals(group.set("aab").run(3 * ROUND_MS).outvoted, ["n3"]);
   assertEquals(group.get("n1").checker.agreement, agreement);
 });
 
-Deno.test("a difference stands until its members agree, or one side has left", () => {
+Deno.test("a content mismatch stays reported until the members agree or one side leaves the cluster", () => {
   const group = new Group("ab-").run();
   assertEquals(group.set("a-a").run().sides, "n1 n2");
   assertEquals(group.set("aa-").run().sides, undefined);
@@ -172,7 +172,7 @@ Deno.test("a difference stands until its members agree, or one side has left", (
   assertEquals(group.change({ configuration: votersOf("n1", "n2") }).sides, undefined);
 });
 
-Deno.test("a member hashes at the index of the round, and is silent if it has passed it", () => {
+Deno.test("a member hashes its contents at the requested log index, and skips the round if it is already past it", () => {
   const group = new Group("axy");
   const behind = Object.assign(group.get("n2"), { appliedIndex: 7 as LogIndex });
   const ahead = Object.assign(group.get("n3"), { appliedIndex: 10 as LogIndex });
@@ -186,7 +186,7 @@ Deno.test("a member hashes at the index of the round, and is silent if it has pa
   assertEquals(ahead.views, 0);
 });
 
-Deno.test("the slowest member works for less than 1 % of the time, whoever leads", () => {
+Deno.test("content hashing takes under 1% of the slowest member's time, even with frequent leader changes", () => {
   const group = new Group("aaa");
   const slow = Object.assign(group.get("n3"), { workMs: 500 });
   for (let term = 1; term <= 100; term++) {
@@ -195,14 +195,14 @@ Deno.test("the slowest member works for less than 1 % of the time, whoever leads
   assertEquals(slow.views * slow.workMs / group.nowMs, 0.005);
 });
 
-Deno.test("nothing is hashed before the cluster version, nor by a single member", () => {
+Deno.test("contents are not hashed below the required cluster version, nor in a single-member cluster", () => {
   const group = new Group("aab");
   for (const { machine } of group.members) machine[APPLIED_VERSION]--;
   assertEquals(group.run().get("n1").views, 0);
   assertEquals(new Group("a").run().get("n1").views, 0);
 });
 
-Deno.test("requests at a follower share a new round, which does not wait for a stalled member", () => {
+Deno.test("concurrent compare requests at a follower share one new round, which does not wait for a stalled member", () => {
   const group = new Group("aaa").run().set("aba");
   group.get("n3").appliedIndex = 1 as LogIndex;
   const follower = group.get("n2");
@@ -213,7 +213,7 @@ Deno.test("requests at a follower share a new round, which does not wait for a s
   assertEquals(follower.views, 2);
 });
 
-Deno.test("a request fails without a leader, and when the node stops", () => {
+Deno.test("a content comparison request fails with no_leader without a leader, and with stopping on shutdown", () => {
   const group = new Group("aaa").change({ leaderId: null });
   const { checker, replies } = group.get("n2");
   checker.add(1, 1_000);

@@ -26,7 +26,7 @@ function leader(): ReplicaHarness {
 }
 
 // [P-8]
-Deno.test("copies share one entry, also when the first request has timed out", () => {
+Deno.test("retries of a pending command share its log entry, even after the first request timed out", () => {
   const harness = leader();
   const before = harness.lastIndex;
   harness.propose("a", 100);
@@ -43,7 +43,7 @@ Deno.test("copies share one entry, also when the first request has timed out", (
 });
 
 // [P-8]
-Deno.test("a forwarded command and its copy share one entry", () => {
+Deno.test("a forwarded command and its retry at the leader share one log entry", () => {
   const harness = leader();
   const { term } = harness.replica;
   const payload = line("a");
@@ -65,7 +65,7 @@ Deno.test("a forwarded command and its copy share one entry", () => {
 });
 
 // [P-8]
-Deno.test("a copy does not wait for an entry of an earlier term", () => {
+Deno.test("a retried command gets a new log entry if the original was proposed in an earlier term", () => {
   const harness = leader();
   for (const text of ["a", "b", "c"]) harness.propose(text, 100);
   harness.wait(200);
@@ -77,7 +77,7 @@ Deno.test("a copy does not wait for an entry of an earlier term", () => {
 });
 
 // [P-8]
-Deno.test("a copy has the request key, the content and the credential of the first command", () => {
+Deno.test("isCopy treats a command as a retry only if its request key, content and credential match the original", () => {
   const { copies } = new KvStateMachine();
   const payloadOf = (once: RequestKey, lease: number, caller: Partial<Caller> = {}) =>
     withCaller(encodeCommand({ kind: "lease_revoke", once, lease }), { ...ANONYMOUS, ...caller });

@@ -49,7 +49,7 @@ const haltedIn = (cluster: Cluster<number>): string[] => cluster.halted.map(({ i
 
 // [H-1]
 Deno.test(
-  "the one replica with another state stops, whichever it is, and the others go on",
+  "a replica whose state hash diverges stops, whichever node it is, and the others keep serving",
   heavy,
   () => {
     for (let seed = 1; seed <= 12; seed++) {
@@ -71,7 +71,7 @@ Deno.test(
 );
 
 // [H-1]
-Deno.test("lost messages delay the stop, and no other replica stops", () => {
+Deno.test("with 30% message loss, the diverged replicas still stop and no other replica does", () => {
   for (let seed = 1; seed <= 10; seed++) {
     const cluster = clusterWith({ size: 5, bad: [1, 3], dropRate: 0.3, seed });
     say(cluster, "trigger");
@@ -94,7 +94,7 @@ Deno.test("without a majority for any hash, all replicas stop", () => {
 });
 
 // [H-2]
-Deno.test("a majority at a later entry settles what is disputed at an earlier one", () => {
+Deno.test("a majority for a replica's state hash at a later index clears a mismatch at an earlier index", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked().follow(3);
   for (const index of [1, 2]) {
     harness.receive(
@@ -116,7 +116,7 @@ Deno.test("a majority at a later entry settles what is disputed at an earlier on
 });
 
 // [H-1]
-Deno.test("two of three that differ wait three seconds for the third to decide", () => {
+Deno.test("two replicas with different state hashes wait about 3 s for the third to break the tie, then both stop", () => {
   const alone = clusterWith({ bad: [1], down: ["n3"] });
   say(alone, "trigger");
   alone.runFor(2_000);
@@ -133,7 +133,7 @@ Deno.test("two of three that differ wait three seconds for the third to decide",
 });
 
 // [H-1]
-Deno.test("a snapshot carries the difference with it", () => {
+Deno.test("a replica restored from a snapshot passes the state hash check, and stops when it diverges later", () => {
   let starts = 0;
   const cluster = new Cluster<number>({
     seed: 3,
@@ -158,7 +158,7 @@ Deno.test("a snapshot carries the difference with it", () => {
   assertEquals(haltedIn(cluster), ["n3"]);
 });
 
-Deno.test("a leader sends a new hash at most once per heartbeat, and the same one every ten", () => {
+Deno.test("a leader sends a new state hash at most once per heartbeat, and repeats an unchanged one every ten", () => {
   const harness = new ReplicaHarness().lead().wait(100);
   harness.acknowledge().take("state_hash");
   for (let at = 0; at < 10; at++) {
@@ -176,7 +176,7 @@ Deno.test("a leader sends a new hash at most once per heartbeat, and the same on
   assertEquals(harness.take("state_hash"), told);
 });
 
-Deno.test("a replica sends its hash to members that ask, at once or when it has applied the entry", () => {
+Deno.test("a replica responds to a state hash request once it has applied that index, and asks its peers on a mismatch", () => {
   const harness = new ReplicaHarness({ term: 3, log: [3, 3] }).linked().follow(3);
   const ask = (from: string, index: number) =>
     harness.receive(from, {

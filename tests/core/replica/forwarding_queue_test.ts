@@ -52,13 +52,13 @@ function fill({ queue, output }: ReturnType<typeof empty>): number {
 }
 
 // [P-4]
-Deno.test("the waiting requests are limited in bytes", () => {
+Deno.test("the forwarding queue holds at most 64 MiB of waiting requests", () => {
   const held = empty();
   assertEquals([fill(held), held.queue.count], [64, 64]);
 });
 
 // [P-4]
-Deno.test("a forwarded request counts until it ends, also while it waits for another leader", () => {
+Deno.test("a forwarded request counts toward the queue limit until it finishes, even while waiting for a retry", () => {
   const held = empty();
   fill(held);
   held.flush(FOLLOWER);
@@ -97,7 +97,7 @@ Deno.test("a request that leaves the queue makes room for another", () => {
 });
 
 // [P-4]
-Deno.test("while only its clients' requests wait for a leader, a node does not visit them", () => {
+Deno.test("flush does not scan queued client requests while the leader is unreachable", () => {
   const { queue, output, flush } = empty();
   let visits = 0;
   const counted = (requestId: number): ClientOrigin => ({
@@ -124,7 +124,7 @@ Deno.test("while only its clients' requests wait for a leader, a node does not v
 });
 
 // [P-5]
-Deno.test("a request fails at its deadline: without effect if it waited, else as a timeout", () => {
+Deno.test("at its deadline, a queued request fails with no_leader and an already forwarded one with timeout", () => {
   const { queue, output, flush } = empty();
   queue.add(client(1, 500), MIB);
   queue.add(client(2, 501), MIB);
@@ -140,7 +140,7 @@ Deno.test("a request fails at its deadline: without effect if it waited, else as
 });
 
 // [P-9]
-Deno.test("a window bounds the bytes on their way to each leader", () => {
+Deno.test("at most 4 MiB of forwarded requests are in flight to each leader", () => {
   const { queue, output, flush, respond } = empty();
   const forwardedTo = (leaderId: string) => {
     flush({ ...FOLLOWER, leaderId: leaderId as NodeId });
@@ -155,7 +155,7 @@ Deno.test("a window bounds the bytes on their way to each leader", () => {
   assertEquals(output.take().replies, [{ kind: "failed", requestId: 10, reason: "overloaded" }]);
 });
 
-Deno.test("a request whose time ends on a leader is overloaded, and else has no leader", () => {
+Deno.test("a queued request that expires fails with overloaded on a leader, and with no_leader on a follower", () => {
   const { queue, output, flush } = empty();
   const steps = [() => queue.postpone(), () => flush(FOLLOWER, false), () => flush(LEADER)];
   const reasons = steps.flatMap((step) => {

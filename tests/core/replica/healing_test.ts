@@ -14,7 +14,7 @@ const roster = (members: readonly Member[], { clusterId = "c", index = 5 } = {})
   nodeId: N1.id,
 });
 
-Deno.test("an empty node founds a store only if no listed member can have one", () => {
+Deno.test("a node with an empty disk bootstraps a cluster only if no listed member can have data, else waits or rejoins", () => {
   const cases: readonly (readonly [Survey["answer"], Survey["answer"], string])[] = [
     ["empty", "empty", "first_start"],
     ["empty", roster([N1, N2, N3], { clusterId: "typo", index: 0 }), "first_start"],
@@ -34,7 +34,7 @@ Deno.test("an empty node founds a store only if no listed member can have one", 
   }
 });
 
-Deno.test("a successor takes the role of its former self, and ends its earlier attempts", () => {
+Deno.test("healingChange gives a wiped node's new identity its old role and removes its earlier rejoin attempts", () => {
   const [earlier, successor] = [memberOf("n2.00000001"), memberOf("n2.00000002")];
   const changeIn = (voters: Member[], learner?: { replaces?: NodeId }): unknown[] => {
     const base = configurationOf(voters);
@@ -57,7 +57,7 @@ Deno.test("a successor takes the role of its former self, and ends its earlier a
   assertEquals(changeIn([N1, N3], {}), [false, null, earlier.id]);
 });
 
-Deno.test("a successor at another member's URL replaces its former self, and the other stays", () => {
+Deno.test("a wiped node that rejoins at another member's URL replaces its own old identity, not that member", () => {
   const successor = { ...memberOf("n2.00000001"), url: N3.url };
   const current = configurationOf(MET);
   const change = healingChange(current, successor);

@@ -84,7 +84,7 @@ function forwardsOf(node: ReplicaHarness): string[] {
 }
 
 // [P-10]
-Deno.test("a node takes the result of a forwarded write from its own state if the response is late", () => {
+Deno.test("a follower resolves a forwarded write from its own applied log if the leader's response is late", () => {
   const { node, requestId, request } = forwarding();
   node.commit(3, command("a", OTHER));
   assertEquals(node.end(requestId), null);
@@ -96,7 +96,7 @@ Deno.test("a node takes the result of a forwarded write from its own state if th
 });
 
 // [P-10]
-Deno.test("a write is proposed again once an entry of a later term is applied, and no sooner", () => {
+Deno.test("a forwarded write is proposed again only once an entry of a later term is applied", () => {
   const { node, requestId, request } = forwarding();
   node.cut().commit(3, command("a", OTHER)).receive(n3, heartbeat(4)).wait(700);
   assertEquals([node.end(requestId), forwardsOf(node)], [null, []]);
@@ -115,14 +115,14 @@ Deno.test("writes keep their order across a change of leader", () => {
 });
 
 // [P-10]
-Deno.test("a node that is elected proposes what it had forwarded", () => {
+Deno.test("a follower that becomes leader proposes the writes it had forwarded", () => {
   const { node, requestId } = forwarding();
   node.cut().lead().acknowledge();
   assertEquals([node.end(requestId), node.machine.lines], ["applied", ["a"]]);
 });
 
 // [P-10]
-Deno.test("the log decides what the old leader calls lost or unknown", () => {
+Deno.test("a write that the old leader reports as lost or unknown is retried only after a later term's entry commits", () => {
   for (const reason of ["lost", "unknown"] as const) {
     const { node, request } = forwarding();
     assertEquals(forwardsOf(node.respond(request, reason).wait(200)), []);
@@ -131,14 +131,14 @@ Deno.test("the log decides what the old leader calls lost or unknown", () => {
 });
 
 // [P-10]
-Deno.test("a write that a stopping leader returns goes to the next one", () => {
+Deno.test("a write rejected by a stopping leader is forwarded to the next leader", () => {
   const { node, request } = forwarding();
   node.respond(request, "stopping").receive(n3, heartbeat(4));
   assertEquals([node.replies, forwardsOf(node)], [[], ["a 4"]]);
 });
 
 // [P-11]
-Deno.test("an entry without an id leaves the outcome to the leader's response, or unknown", () => {
+Deno.test("after an entry without a proposal id, a forwarded write's outcome is the leader's response or else unknown", () => {
   const applied = {
     kind: "applied",
     index: 2 as LogIndex,
@@ -170,14 +170,14 @@ Deno.test("a write that a snapshot may contain is not proposed again", () => {
 });
 
 // [P-11]
-Deno.test("a snapshot hides no write of a later term", () => {
+Deno.test("a write forwarded in a later term than an installed snapshot is still retried with the next leader", () => {
   const node = new Follower().receive(n3, heartbeat(4));
   node.propose("a");
   assertEquals(forwardsOf(node.install(9, 3).commit(5, NOOP)), ["a 4", "a 5"]);
 });
 
 // [P-3]
-Deno.test("when a link returns within the term, a write is sent again under its id", () => {
+Deno.test("after reconnecting in the same term, a forwarded write is resent with the same id", () => {
   const { node, requestId, request } = forwarding();
   node.cut().propose("b");
   const [again, next] = node.rejoin().take("forward_request");
@@ -187,7 +187,7 @@ Deno.test("when a link returns within the term, a write is sent again under its 
 });
 
 // [P-3]
-Deno.test("a refusal of the second copy proves nothing, unless only the leader can give it", () => {
+Deno.test("a rejection of a resent write leaves it pending, except for quota_exceeded, which only the leader returns", () => {
   for (const reason of ["not_leader", "stopping", "overloaded", "quota_exceeded"] as const) {
     const { node, requestId, request } = forwarding();
     node.cut().rejoin().take("forward_request");
@@ -198,7 +198,7 @@ Deno.test("a refusal of the second copy proves nothing, unless only the leader c
 });
 
 // [T-4]
-Deno.test("a stopping node neither waits for the log nor proposes again", () => {
+Deno.test("a stopping node fails its forwarded writes instead of waiting for the log or proposing them again", () => {
   const cut = forwarding();
   assertEquals(cut.node.cut().step({ kind: "stop" }).end(cut.requestId), "unknown");
   const { node, requestId } = forwarding();
@@ -222,14 +222,14 @@ Deno.test("a traced write waits a moment for the leader's timings", () => {
 });
 
 // [P-10]
-Deno.test("a node stops if its write is applied in another term than it named", () => {
+Deno.test("a forwarded write applied in a different term than it was sent for violates an invariant", () => {
   const { node, request } = forwarding();
   node.commit(4, NOOP);
   assertThrows(() => node.commit(4, command("a", request)), InvariantViolation, "only in the term");
 });
 
 // [M-11]
-Deno.test("a forwarded membership change ends by its entry, or goes to the next leader", () => {
+Deno.test("after a leader change, a forwarded membership change succeeds if its entry committed, else is forwarded again", () => {
   const payload = encodeConfiguration(members(3));
   for (const owner of ["this", "other", "none"]) {
     const node = new Follower();
@@ -253,7 +253,7 @@ Deno.test("a membership change waits until a new leader has committed an entry",
 });
 
 // [M-11]
-Deno.test("a forwarded transfer ends if the election reaches its aim, and else goes to the new leader", () => {
+Deno.test("a forwarded leadership transfer succeeds if an election picks its target, else goes to the new leader", () => {
   for (const target of [null, n3, "n1" as NodeId]) {
     const node = new Follower();
     const requestId = node.transfer(target);

@@ -77,7 +77,7 @@ class Harness {
   }
 }
 
-Deno.test("a version needs the word of every member on its present connection", () => {
+Deno.test("the supported state version is the minimum that all members reported on their current connections", () => {
   const harness = new Harness();
   const version = () => harness.versions.stateVersion(configuration);
   harness.askAt(0);
@@ -92,7 +92,7 @@ Deno.test("a version needs the word of every member on its present connection", 
   assertEquals(version(), 0);
 });
 
-Deno.test("only a peer that has said that it reads them gets reports of backups and machines", () => {
+Deno.test("backup and host reports go only to peers whose reported state version supports them", () => {
   const harness = new Harness();
   assertEquals(harness.askedBy(n2), ["report_response"]);
   harness.askAt(0);
@@ -102,11 +102,11 @@ Deno.test("only a peer that has said that it reads them gets reports of backups 
   assertEquals(harness.askedBy(n3), ["report_response", "backup_report", "host_report"]);
 });
 
-Deno.test("a peer of an older release gets no request", () => {
+Deno.test("the leader sends no report request to a peer of an older release", () => {
   assertEquals(new Harness((peer) => peer === n2).askAt(0), [n2]);
 });
 
-Deno.test("the time is one that a quorum has shown, with the revision from before the question", () => {
+Deno.test("quorumTimeOf returns a time that a quorum's clocks have reached, with the revision from before the request", () => {
   const harness = new Harness();
   harness.askAt(0);
   assertEquals(harness.time, null);
@@ -124,7 +124,7 @@ Deno.test("the time is one that a quorum has shown, with the revision from befor
   assertEquals(harness.time, null);
 });
 
-Deno.test("the leader asks with every heartbeat only while a deadline is near", () => {
+Deno.test("the leader requests member reports with every heartbeat only while an expiry deadline is near", () => {
   const harness = new Harness();
   harness.machine.nextDeadlineMs = 60_000;
   harness.askAt(0);
@@ -134,7 +134,7 @@ Deno.test("the leader asks with every heartbeat only while a deadline is near", 
   assertEquals(harness.askAt(200), [n2, n3]);
 });
 
-Deno.test("a slow response is no skew", () => {
+Deno.test("the delay of a slow report response is not counted as clock skew", () => {
   for (const [timeMs, skewMs] of [[50_000, 0], [54_000, 0], [57_000, 3_000], [48_000, -2_000]]) {
     const harness = new Harness();
     harness.askAt(0);
@@ -145,7 +145,7 @@ Deno.test("a slow response is no skew", () => {
 });
 
 // [M-13]
-Deno.test("a learner's quota counts, and the learner may vote, only if the state fits it", () => {
+Deno.test("a learner's memory quota counts, and the learner may be promoted, only if the state fits that quota", () => {
   const joining = { ...configuration, voters: [n1, n2], learners: [n3] };
   const cases = [
     { why: "it fits", quotaBytes: 60, counts: 60, mayVote: true },
@@ -166,7 +166,7 @@ Deno.test("a learner's quota counts, and the learner may vote, only if the state
   }
 });
 
-Deno.test("a voter's quota always counts, and a learner without reports may vote", () => {
+Deno.test("a voter's memory quota counts even if too small, and a learner too old to send reports may be promoted", () => {
   const harness = new Harness((peer) => peer === n2);
   harness.askAt(0);
   harness.answer(n2, { quotaBytes: 40 });

@@ -18,7 +18,7 @@ function leaderWith(store: { usedBytes: number }): ReplicaHarness {
   return harness.elect();
 }
 
-Deno.test("commands wait in order while those in flight may fill the store", () => {
+Deno.test("a leader queues commands in order while in-flight commands might exceed the memory quota", () => {
   const store = { usedBytes: 0 };
   const harness = leaderWith(store).acknowledge();
   const before = harness.lastIndex;
@@ -29,14 +29,14 @@ Deno.test("commands wait in order while those in flight may fill the store", () 
   assertEquals(requests.map((id) => harness.end(id)), ["applied", "quota_exceeded", "applied"]);
 });
 
-Deno.test("a new leader refuses nothing before it has applied the entries of earlier ones", () => {
+Deno.test("a new leader returns quota_exceeded only after it has applied the entries of earlier terms", () => {
   const harness = leaderWith({ usedBytes: 10 });
   const request = harness.propose("copy");
   assertEquals(harness.wait(100).end(request), null);
   assertEquals(harness.acknowledge().drain().end(request), "quota_exceeded");
 });
 
-Deno.test("a follower of an earlier release gets a refusal that it can decode", () => {
+Deno.test("a follower of an older release gets storage_full instead of quota_exceeded", () => {
   const harness = leaderWith({ usedBytes: 10 }).acknowledge();
   const request = {
     sender: 1,

@@ -6,7 +6,7 @@ const READ = { kind: "read", requestId: 1, deadlineMs: 0 } as const;
 const REPLY = { kind: "failed", requestId: 1, reason: "timeout" } as const;
 
 // [P-1]
-Deno.test("a replica stops if a request gets two replies or none, or has the id of an open one", () => {
+Deno.test("OpenRequests throws InvariantViolation on a duplicate reply, a missing reply or a reused request id", () => {
   const mistakes: [string, (open: OpenRequests) => void][] = [
     ["one reply at most", (open) => open.onReplies([REPLY, REPLY], 0)],
     ["without a reply", (open) => open.onReplies([], 0)],

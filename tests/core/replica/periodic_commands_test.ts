@@ -18,7 +18,7 @@ function busy() {
   return { maintenance, proposals, flush };
 }
 
-Deno.test("while the leader's own command is pending, the replica does not wake in a busy loop", () => {
+Deno.test("while a maintenance command is pending, the leader wakes once per heartbeat instead of busy-looping", () => {
   const { maintenance, proposals, flush } = busy();
   flush(0);
   proposals.isOwnPending = true;
@@ -30,7 +30,7 @@ Deno.test("while the leader's own command is pending, the replica does not wake 
   assertEquals(proposals.proposed, 1);
 });
 
-Deno.test("a call between two heartbeats gives the leader no second time to wake", () => {
+Deno.test("wake() between two heartbeats keeps the next maintenance check aligned with the heartbeat", () => {
   const { maintenance, flush } = busy();
   flush(0);
   maintenance.wake();
@@ -38,7 +38,7 @@ Deno.test("a call between two heartbeats gives the leader no second time to wake
   assertEquals(maintenance.dueMs, HEARTBEAT_MS);
 });
 
-Deno.test("once its own command has ended, the next is proposed at once", () => {
+Deno.test("the next maintenance command is proposed as soon as the previous one finishes", () => {
   const { proposals, flush } = busy();
   flush(0);
   proposals.isOwnPending = true;

@@ -28,7 +28,7 @@ function sentTo({ sent }: ReplicaHarness, peer: string): readonly Entry[] {
 }
 
 // [P-12]
-Deno.test("a link carries ids only if its peer reads them, in appends and in repairs", () => {
+Deno.test("appends and repair responses include proposal ids only for peers that support them", () => {
   const harness = leading({}, 5);
   assertEquals([idsOf(sentTo(harness, "n2")), idsOf(sentTo(harness, "n3"))], [IDS, NONE]);
   const positions = harness.replica.inspect(2).entries.map(({ index, term }) => ({ index, term }));
@@ -40,13 +40,13 @@ Deno.test("a link carries ids only if its peer reads them, in appends and in rep
 });
 
 // [P-12]
-Deno.test("the disk gets ids from cluster version 5 on, and never with the machine of a program", () => {
+Deno.test("proposal ids are written to disk from cluster version 5 on, and never with a custom state machine", () => {
   const written = [undefined, 4, 5].map((version) => idsOf(leading({}, version).written));
   assertEquals(written, [NONE, NONE, IDS]);
 });
 
 // [P-12]
-Deno.test("a node whose disk has ids writes them before it has applied the version again", () => {
+Deno.test("a restarted node whose log has proposal ids keeps writing them before it reapplies the cluster version", () => {
   const position = { index: 1 as LogIndex, term: 3 as Term };
   const entry: Entry = { ...position, kind: "command", timeMs: 0, payload: line("x") };
   const stored = [{ ...entry, proposal: FORWARDED }];

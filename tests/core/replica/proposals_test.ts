@@ -37,7 +37,7 @@ Deno.test("a leader answers when the command is applied, not before", () => {
 });
 
 // [P-10]
-Deno.test("a command whose entry was overwritten goes to the next leader, also from a later index", () => {
+Deno.test("a deposed leader forwards its overwritten commands in order once the new leader commits an entry", () => {
   const harness = new ReplicaHarness().lead();
   for (const text of ["a", "b"]) harness.propose(text);
   const term = harness.replica.term;
@@ -50,7 +50,7 @@ Deno.test("a command whose entry was overwritten goes to the next leader, also f
 });
 
 // [P-1]
-Deno.test("a command that a later leader commits after all is applied, not lost", () => {
+Deno.test("a deposed leader's command that the next leader commits is reported as applied", () => {
   const harness = new ReplicaHarness().lead();
   const requestId = harness.propose("a");
   const term = harness.replica.term;
@@ -59,7 +59,7 @@ Deno.test("a command that a later leader commits after all is applied, not lost"
 });
 
 // [P-10]
-Deno.test("a leader that is elected again appends nothing until its earlier entries are decided", () => {
+Deno.test("a re-elected leader holds new commands until the outcome of its earlier proposals is known, keeping order", () => {
   const harness = new ReplicaHarness().lead();
   const { term } = harness.replica;
   for (const text of ["x", "y"]) harness.propose(text, 90_000);
@@ -72,7 +72,7 @@ Deno.test("a leader that is elected again appends nothing until its earlier entr
 });
 
 // [P-1]
-Deno.test("a command that a snapshot skipped is unknown, also the one at which it ends", () => {
+Deno.test("pending commands whose indexes an installed snapshot covers end with an unknown outcome", () => {
   for (const behind of [0, 1, 7]) {
     const harness = new ReplicaHarness().lead();
     const ids = ["a", "b", "c"].map((text) => harness.propose(text, 60_000));
@@ -88,7 +88,7 @@ Deno.test("a command that a snapshot skipped is unknown, also the one at which i
 });
 
 // [P-5]
-Deno.test("without a leader a command waits, and certainly was not applied at its deadline", () => {
+Deno.test("without a leader, a command waits and fails with no_leader at its deadline, without being appended", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   const requestId = harness.propose("a", 500);
   harness.wait(450);
@@ -105,7 +105,7 @@ Deno.test("a command in the log that is not committed by its deadline is a timeo
   assertEquals(harness.end(requestId), "timeout");
 });
 
-Deno.test("a command that waits is taken as soon as a leader is known", () => {
+Deno.test("a queued command is forwarded as soon as a leader is known", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   harness.propose("a");
   assertEquals(harness.take("forward_request"), []);
@@ -114,7 +114,7 @@ Deno.test("a command that waits is taken as soon as a leader is known", () => {
 });
 
 // [P-2]
-Deno.test("a follower forwards to its leader, naming the term, and passes the answer on", () => {
+Deno.test("a follower forwards a command with the current term to its leader and returns the leader's result", () => {
   const { harness, requestId, request, answer } = forwarding();
   assertEquals([request.term === 3, request.payload], [true, line("a")]);
   answer({ kind: "applied", index: 9 as LogIndex, result: line("4"), times: null });
@@ -136,7 +136,7 @@ Deno.test("a follower does not forward over a closed connection", () => {
 });
 
 // [P-2]
-Deno.test("a command sent back by a node that does not lead is tried again, under a new number", () => {
+Deno.test("a forwarded command rejected with not_leader is retried with a new request id", () => {
   const { harness, requestId, request, answer } = forwarding();
   answer({ kind: "failed", reason: "not_leader" });
   harness.wait(100);
@@ -145,7 +145,7 @@ Deno.test("a command sent back by a node that does not lead is tried again, unde
 });
 
 // [P-2]
-Deno.test("requests to a node that does not lead are delayed, those to the next leader are not", () => {
+Deno.test("after not_leader, forwarding to the same node backs off but forwarding to a new leader does not", () => {
   const { harness, answer } = forwarding();
   answer({ kind: "failed", reason: "not_leader" });
   harness.receive("n2", heartbeat(3));
@@ -177,14 +177,14 @@ Deno.test("a response to an earlier run of the process is ignored", () => {
 });
 
 // [P-1]
-Deno.test("an answer that cannot be understood leaves the outcome unknown, and the node running", () => {
+Deno.test("a forward response that cannot be decoded gives an unknown outcome and does not crash the node", () => {
   const { harness, requestId, answer } = forwarding();
   answer({ kind: "applied", index: 9 as LogIndex, result: line("not a number"), times: null });
   assertEquals(harness.end(requestId), "unknown");
 });
 
 // [P-3]
-Deno.test("a duplicated forward is appended and answered once", () => {
+Deno.test("a duplicated forward request is appended once and gets one response", () => {
   const harness = new ReplicaHarness().lead();
   const request = forwardRequest(harness.replica.term, 1);
   harness.receive("n2", request).receive("n2", request).acknowledge().receive("n2", request);
@@ -193,7 +193,7 @@ Deno.test("a duplicated forward is appended and answered once", () => {
 });
 
 // [P-3]
-Deno.test("forwards that overtake each other are all taken, each once", () => {
+Deno.test("forward requests that arrive out of order and duplicated are each applied once", () => {
   const harness = new ReplicaHarness().lead();
   const { term } = harness.replica;
   for (const number of [2, 3, 1, 2, 3, 1]) harness.receive("n2", forwardRequest(term, number));
@@ -202,7 +202,7 @@ Deno.test("forwards that overtake each other are all taken, each once", () => {
 });
 
 // [P-3]
-Deno.test("two senders may use the same numbers", () => {
+Deno.test("forward requests with the same id from different senders are not treated as duplicates", () => {
   const harness = new ReplicaHarness().lead();
   const { term } = harness.replica;
   harness.receive("n2", forwardRequest(term, 1, 77)).receive("n2", forwardRequest(term, 1, 78));
@@ -211,7 +211,7 @@ Deno.test("two senders may use the same numbers", () => {
 });
 
 // [P-2]
-Deno.test("a forward meant for another term is sent back", () => {
+Deno.test("a leader rejects a forward request for another term with not_leader", () => {
   const harness = new ReplicaHarness().lead();
   harness.follow(harness.replica.term + 1).lead();
   harness.receive("n2", forwardRequest(harness.replica.term + 1, 1));
@@ -224,7 +224,7 @@ Deno.test("a forward meant for another term is sent back", () => {
 });
 
 // [P-2]
-Deno.test("a node that does not lead sends a forward back at once, and forwards it no further", () => {
+Deno.test("a follower rejects a forward request with not_leader instead of forwarding it again", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked().follow(4);
   harness.receive("n3", forwardRequest(4, 1));
   assertEquals(harness.take("forward_response").map(({ end }) => end), [
@@ -234,7 +234,7 @@ Deno.test("a node that does not lead sends a forward back at once, and forwards 
 });
 
 // [P-3]
-Deno.test("a restarted node answers forwards of an earlier term as unknown, since it may have led then", () => {
+Deno.test("a restarted node responds unknown to forward requests of terms in which it may have been leader", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked().follow(3);
   harness.receive("n3", forwardRequest(3, 1)).receive("n3", forwardRequest(2, 2));
   assertEquals(harness.take("forward_response").map(({ end }) => end), [
@@ -263,7 +263,7 @@ Deno.test("after a failed leadership transfer the leader proposes the waiting co
 });
 
 // [T-4]
-Deno.test("a stopping node refuses what is new and gives up what waits", () => {
+Deno.test("a stopping node fails both queued and new requests with stopping", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   const waiting = harness.propose("a");
   harness.step({ kind: "stop" });
@@ -284,7 +284,7 @@ Deno.test("a stopping leader finishes the commands in its log and transfers its 
 });
 
 // [T-4]
-Deno.test("a stopping leader returns forwarded commands, so that they go to its successor", () => {
+Deno.test("a stopping leader rejects forwarded commands with not_leader, so that they go to its successor", () => {
   const harness = new ReplicaHarness().lead().step({ kind: "transfer_leadership", target: n2 });
   const { term } = harness.replica;
   harness.receive("n3", forwardRequest(term, 1)).step({ kind: "stop" });
@@ -294,7 +294,7 @@ Deno.test("a stopping leader returns forwarded commands, so that they go to its 
 });
 
 // [P-4]
-Deno.test("the queue for a leader is bounded in bytes; beyond it a command is refused for certain", () => {
+Deno.test("a command is rejected as overloaded when 64 MiB of commands are already waiting for a leader", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   const requestIds = Array.from(
     { length: 65 },
@@ -307,7 +307,7 @@ Deno.test("the queue for a leader is bounded in bytes; beyond it a command is re
 });
 
 // [P-4]
-Deno.test("the queue for a leader is bounded; beyond it a command is refused for certain", () => {
+Deno.test("a command is rejected as overloaded when 10,000 commands are already waiting for a leader", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   const instant = { monotonicMs: 0, wallMs: 0 };
   for (let requestId = 1; requestId <= 10_001; requestId++) {
@@ -324,7 +324,7 @@ Deno.test("the queue for a leader is bounded; beyond it a command is refused for
   ]);
 });
 
-Deno.test("a leader that stops does not wait for a command of its own", () => {
+Deno.test("a stopping leader does not wait for its own pending maintenance command", () => {
   const harness = new ReplicaHarness().lead();
   Object.assign(harness.machine, { maintenance: () => line("due") });
   harness.wait(200);

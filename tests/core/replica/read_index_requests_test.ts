@@ -39,13 +39,13 @@ Deno.test("a leader serves a read once a majority has confirmed it", () => {
   assertEquals(harness.end(requestId), "readable");
 });
 
-Deno.test("alone, a node serves reads by itself", () => {
+Deno.test("a single-node cluster serves reads immediately", () => {
   const harness = new ReplicaHarness({ size: 1 }).lead();
   assertEquals(harness.end(harness.read()), "readable");
 });
 
 // [Q-5]
-Deno.test("a follower asks its leader and waits until it has applied the index (§6.4)", () => {
+Deno.test("a follower gets a read index from its leader and serves the read after applying that index (§6.4)", () => {
   const harness = follower();
   const requestId = harness.read();
   const [question] = harness.take("read_index_request");
@@ -56,7 +56,7 @@ Deno.test("a follower asks its leader and waits until it has applied the index (
 });
 
 // [Q-3]
-Deno.test("reads that arrive together share one question", () => {
+Deno.test("reads that arrive together share one read index request", () => {
   const harness = follower();
   harness.replica.step({ monotonicMs: 0, wallMs: 0 }, {
     kind: "read",
@@ -71,7 +71,7 @@ Deno.test("reads that arrive together share one question", () => {
 });
 
 // [Q-3]
-Deno.test("a read never joins a question that is already on its way", () => {
+Deno.test("a read never joins a read index request that was already sent", () => {
   const harness = follower();
   harness.read();
   const [first] = harness.take("read_index_request");
@@ -90,7 +90,7 @@ function questionsWithin(harness: ReplicaHarness, ms: number) {
 }
 
 // [Q-4] [Q-15]
-Deno.test("a late answer serves the reads that it was asked for, and no later ones (L3)", () => {
+Deno.test("a late read index response serves only the reads it was requested for, not later ones (L3)", () => {
   const harness = follower();
   const reads = [harness.read(5_000), harness.read(5_000)];
   const [first, second] = questionsWithin(harness, 2_000);
@@ -102,7 +102,7 @@ Deno.test("a late answer serves the reads that it was asked for, and no later on
 });
 
 // [Q-11] [Q-15]
-Deno.test("a later question stands in for a lost one, and asks for a quorum if that did", () => {
+Deno.test("a later read index request also serves the reads of a lost one, and needs a quorum if the lost one did", () => {
   const harness = follower();
   const reads = [harness.read(5_000), harness.read(5_000, "lease")];
   const [, second] = questionsWithin(harness, 600);
@@ -112,7 +112,7 @@ Deno.test("a later question stands in for a lost one, and asks for a quorum if t
 });
 
 // [Q-15]
-Deno.test("an unanswered question is repeated under its number until its reads have ended", () => {
+Deno.test("an unanswered read index request is resent with the same id until its reads time out", () => {
   const harness = follower();
   harness.read(1_800);
   const numbers = questionsWithin(harness, 10_000).map(({ requestId }) => requestId);
@@ -120,7 +120,7 @@ Deno.test("an unanswered question is repeated under its number until its reads h
 });
 
 // [Q-4]
-Deno.test("questions of two runs of a process do not share a number", () => {
+Deno.test("read index request ids differ between two runs of a process", () => {
   const numbers = [1, 2].map((seed) => {
     const harness = new ReplicaHarness({ term: 3, seed }).linked().follow(3);
     harness.read();
@@ -130,7 +130,7 @@ Deno.test("questions of two runs of a process do not share a number", () => {
 });
 
 // [Q-4]
-Deno.test("a read asked of a node that does not lead is asked anew", () => {
+Deno.test("a read index request rejected by a non-leader is retried", () => {
   const harness = follower();
   const requestId = harness.read();
   const [first] = harness.take("read_index_request");
@@ -139,7 +139,7 @@ Deno.test("a read asked of a node that does not lead is asked anew", () => {
 });
 
 // [Q-4]
-Deno.test("a read asked of a node that does not lead is asked of the next leader at once", () => {
+Deno.test("a read index request rejected by a non-leader is sent to the next leader without backoff", () => {
   const harness = follower();
   harness.read();
   const [first] = harness.take("read_index_request");
@@ -154,7 +154,7 @@ Deno.test("a read asked of a node that does not lead is asked of the next leader
 });
 
 // [Q-4]
-Deno.test("a read on its way over a link that breaks is asked of the next leader", () => {
+Deno.test("a read index request in flight on a broken connection is resent to the next leader", () => {
   const harness = follower();
   const requestId = harness.read();
   harness.take("read_index_request");
@@ -163,7 +163,7 @@ Deno.test("a read on its way over a link that breaks is asked of the next leader
 });
 
 // [Q-4]
-Deno.test("a leader that is deposed asks its successor for the reads it had begun (L4)", () => {
+Deno.test("a deposed leader requests a read index from the new leader for its pending reads (L4)", () => {
   const harness = new ReplicaHarness().lead();
   const requestId = harness.read(5_000);
   harness.sent = [];
@@ -172,7 +172,7 @@ Deno.test("a leader that is deposed asks its successor for the reads it had begu
 });
 
 // [Q-5]
-Deno.test("a peer's question is answered with the index once it is confirmed", () => {
+Deno.test("a leader responds to a follower's read index request only after a quorum confirms its leadership", () => {
   const harness = new ReplicaHarness().lead();
   harness.receive("n2", { type: "read_index_request", requestId: 5, lease: false });
   assertEquals(harness.take("read_index_response"), []);
@@ -187,7 +187,7 @@ Deno.test("a peer's question is answered with the index once it is confirmed", (
 });
 
 // [Q-4]
-Deno.test("a node that does not lead answers a read index request at once", () => {
+Deno.test("a non-leader rejects a read index request at once", () => {
   const harness = follower().receive("n3", {
     type: "read_index_request",
     requestId: 5,
@@ -199,7 +199,7 @@ Deno.test("a node that does not lead answers a read index request at once", () =
 });
 
 // [Q-5] [P-5]
-Deno.test("a read ends by its deadline, wherever it waits (L8)", () => {
+Deno.test("a read fails at its deadline while waiting for a leader, a read index or the apply (L8)", () => {
   const noLeader = new ReplicaHarness({ term: 3 }).linked();
   const first = noLeader.read(500);
   assertEquals(noLeader.wait(560).end(first), "no_leader");
@@ -213,7 +213,7 @@ Deno.test("a read ends by its deadline, wherever it waits (L8)", () => {
 });
 
 // [Q-5]
-Deno.test("a read that ended is not served again by a late answer", () => {
+Deno.test("a late read index response produces no second reply for a read that timed out", () => {
   const harness = follower();
   harness.read(100);
   const [question] = harness.take("read_index_request");
@@ -235,7 +235,7 @@ function promiseAll(harness: ReplicaHarness): ReplicaHarness {
 }
 
 // [Q-7]
-Deno.test("a leader with a lease serves a lease read in the turn in which it arrives", () => {
+Deno.test("a leader with a lease serves a lease read immediately, without a heartbeat round", () => {
   const harness = promiseAll(new ReplicaHarness(lease).lead().wait(200));
   const requestId = harness.read(1_000, "lease");
   assertEquals([harness.end(requestId), proofOf(harness, requestId)], ["readable", "lease"]);
@@ -243,7 +243,7 @@ Deno.test("a leader with a lease serves a lease read in the turn in which it arr
 });
 
 // [Q-11]
-Deno.test("without a lease, a lease read is served like any other", () => {
+Deno.test("without a lease, a lease read falls back to quorum confirmation", () => {
   const harness = new ReplicaHarness(lease).lead();
   const requestId = harness.read(1_000, "lease");
   assertEquals(harness.end(requestId), null);
@@ -252,7 +252,7 @@ Deno.test("without a lease, a lease read is served like any other", () => {
 });
 
 // [Q-11]
-Deno.test("a follower passes on what its leader's word rests on, whatever was asked for", () => {
+Deno.test("a follower's read reports the proof (lease or quorum) that the leader actually used", () => {
   for (const proof of ["lease", "quorum"] as const) {
     const harness = follower();
     const requestId = harness.read(1_000, "lease");
@@ -262,7 +262,7 @@ Deno.test("a follower passes on what its leader's word rests on, whatever was as
 });
 
 // [Q-11]
-Deno.test("a follower asks its leader whether the lease will do; one strict read asks for a quorum", () => {
+Deno.test("a follower's read index request allows the lease only if none of its batched reads requires a quorum", () => {
   const harness = follower();
   const requestId = harness.read(1_000, "lease");
   const [question] = harness.take("read_index_request");
@@ -280,7 +280,7 @@ Deno.test("a follower asks its leader whether the lease will do; one strict read
 });
 
 // [Q-7]
-Deno.test("a peer's question is answered from the lease, if it says that the lease will do", () => {
+Deno.test("a leader serves a follower's read index request from its lease only if the request allows that", () => {
   const harness = promiseAll(new ReplicaHarness(lease).lead().wait(200));
   harness.receive("n2", { type: "read_index_request", requestId: 5, lease: false });
   harness.receive("n2", { type: "read_index_request", requestId: 6, lease: true });
@@ -290,7 +290,7 @@ Deno.test("a peer's question is answered from the lease, if it says that the lea
   ]);
 });
 
-Deno.test("a read tells when the leader was asked: what was acknowledged before is seen", () => {
+Deno.test("a read's reply reports when its read index was requested and when it was granted", () => {
   const harness = new ReplicaHarness().lead();
   const askedAtMs = harness.nowMs;
   const requestId = harness.read();
@@ -304,7 +304,7 @@ Deno.test("a read tells when the leader was asked: what was acknowledged before 
   });
 });
 
-Deno.test("a read that had to be asked about twice counts from the second question", () => {
+Deno.test("a retried read reports the time of its second read index request as askedAtMs", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked().follow(3);
   const requestId = harness.read();
   const [first] = harness.take("read_index_request");
@@ -321,7 +321,7 @@ Deno.test("a read that had to be asked about twice counts from the second questi
 });
 
 // [P-4]
-Deno.test("too many that wait to read are refused", () => {
+Deno.test("a read is rejected as overloaded when 100,000 reads are already waiting", () => {
   const output = new ReplicaOutput<never>();
   const reads = new ReadIndexRequests(pcg32(1), output);
   for (let requestId = 1; requestId <= 100_000; requestId++) {
@@ -337,7 +337,7 @@ Deno.test("too many that wait to read are refused", () => {
 });
 
 // [Q-5]
-Deno.test("a read waits for the turn that applies its index, however far the commit index is", () => {
+Deno.test("a read is served as soon as its read index is applied, not when that index is committed", () => {
   const harness = follower();
   harness.isBusy = true;
   const read = harness.read();

@@ -54,7 +54,7 @@ function lost(index: number, snapshot: EntriesRequest["snapshot"]): EntriesReque
 const FIRST = { index: 0 as LogIndex, offsetBytes: 0 };
 
 // [X-3]
-Deno.test("a node that has compacted an entry sends the requested chunk of its snapshot, leader or not", () => {
+Deno.test("any node, leader or not, responds to a repair request for a compacted entry with a snapshot chunk", () => {
   const harness = trimmed();
   const reads = () => {
     const read = harness.tasks.map((task) =>
@@ -85,7 +85,7 @@ Deno.test("a node that has compacted an entry sends the requested chunk of its s
 });
 
 // [X-3]
-Deno.test("a snapshot is asked of one member at a time, the next when that one gives none", () => {
+Deno.test("a damaged node requests a repair snapshot from one member at a time, moving on if that member is silent", () => {
   const harness = damaged();
   assertEquals(questions(harness), ["n2 0+0"], "the other link was not up yet");
   assertEquals(questions(harness.wait(300)), ["n2 -", "n3 0+0"]);
@@ -105,7 +105,7 @@ Deno.test("a snapshot is asked of one member at a time, the next when that one g
 });
 
 // [X-3]
-Deno.test("with the snapshot the node is whole, keeps what follows it, and may lead", () => {
+Deno.test("installing a repair snapshot makes a damaged node intact, keeps later entries, and lets it campaign", () => {
   const harness = damaged();
   const meta = snapshot([4, 3]);
   harness.receive("n2", { type: "snapshot_supply", chunk: chunkOf(meta, 0) });
@@ -119,7 +119,7 @@ Deno.test("with the snapshot the node is whole, keeps what follows it, and may l
 });
 
 // [X-3]
-Deno.test("with a snapshot of a later term the node enters that term first, and no earlier leader counts it", () => {
+Deno.test("a node persists a repair snapshot's later term before installing it, then acknowledges no older leader", () => {
   const harness = damaged();
   harness.diskHangs = true;
   const meta = snapshot([7, 6]);
@@ -138,7 +138,7 @@ Deno.test("with a snapshot of a later term the node enters that term first, and 
 });
 
 // [X-3] [X-5]
-Deno.test("no snapshot is taken that does not help, that would undo a promise, or while a leader is there", () => {
+Deno.test("a node ignores a repair snapshot if it is too old, if nothing is corrupt, or while there is a leader", () => {
   const supply = (last: readonly [number, number]) => ({
     type: "snapshot_supply" as const,
     chunk: chunkOf(snapshot(last), 0),
@@ -158,7 +158,7 @@ Deno.test("no snapshot is taken that does not help, that would undo a promise, o
 });
 
 // [X-3] [L-2]
-Deno.test("a node also asks a linked peer that its log does not name: the lost entry may be what names it", () => {
+Deno.test("a damaged node also sends repair requests to connected peers that are not in its configuration", () => {
   const harness = damaged();
   harness.step({ kind: "peer_up", peer: "n4" as NodeId });
   harness.sent = [];
@@ -167,7 +167,7 @@ Deno.test("a node also asks a linked peer that its log does not name: the lost e
 });
 
 // [R-12]
-Deno.test("a damaged node repeats no request while a long message arrives", () => {
+Deno.test("a damaged node does not repeat its repair request while a large message is arriving", () => {
   const harness = damaged();
   questions(harness);
   for (let part = 0; part < 100; part++) {

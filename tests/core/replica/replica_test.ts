@@ -17,7 +17,7 @@ function statusOf(harness: ReplicaHarness, requestId: number): (NodeStatus | nul
   return reply?.kind === "cluster_status" ? reply.nodes.map(({ status }) => status) : null;
 }
 
-Deno.test("the cluster's status is complete when every linked member has answered", () => {
+Deno.test("a cluster status query completes when every connected member has responded", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   const requestId = harness.askStatus();
   const [toN2, toN3] = harness.take("status_request");
@@ -44,7 +44,7 @@ Deno.test("each member gets one status request at a time, however many clients w
   assertEquals(harness.take("status_request").length, 2);
 });
 
-Deno.test("a member that stays silent is asked again, and either answer will do, once", () => {
+Deno.test("a status request to a silent member is resent with the same id, and only the first response counts", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   harness.askStatus();
   const [first] = harness.take("status_request");
@@ -61,7 +61,7 @@ Deno.test("a member that stays silent is asked again, and either answer will do,
 });
 
 // [P-4]
-Deno.test("too many that wait for the cluster's status are refused", () => {
+Deno.test("a cluster status query is rejected as overloaded when 10,000 are already waiting", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   for (let count = 0; count < 10_000; count++) harness.askStatus();
   assertEquals(harness.end(harness.askStatus()), "overloaded");
@@ -88,7 +88,7 @@ Deno.test("a status query ends at its deadline with the responses so far", () =>
   assertEquals(statusOf(harness, requestId)?.slice(1), [null, null]);
 });
 
-Deno.test("a node answers a question about itself", () => {
+Deno.test("a node responds to a peer's status_request with its own status", () => {
   const harness = new ReplicaHarness({ term: 3 }).receive("n2", {
     type: "status_request",
     requestId: 8,
@@ -99,7 +99,7 @@ Deno.test("a node answers a question about itself", () => {
 });
 
 // [S-10]
-Deno.test("a snapshot is taken when enough log was applied, and never of what is not durable", () => {
+Deno.test("a snapshot starts once enough log bytes were applied, but only after those entries are durable", () => {
   const harness = new ReplicaHarness({ term: 3, snapshotLogBytesMin: 60 });
   harness.diskHangs = true;
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3, 3], commit: 2 }));
@@ -129,7 +129,7 @@ Deno.test("while one snapshot is written no other begins", () => {
 });
 
 // [S-10]
-Deno.test("the log is kept back to the snapshot before the newest", () => {
+Deno.test("the log is compacted only up to the second-newest snapshot", () => {
   const harness = new ReplicaHarness({ term: 3 });
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3, 3, 3], commit: 3 }));
   const throughs = [1, 2, 3].map((index) => {
@@ -141,7 +141,7 @@ Deno.test("the log is kept back to the snapshot before the newest", () => {
 });
 
 // [S-10]
-Deno.test("memory holds less of the log than the disk once a snapshot covers it", () => {
+Deno.test("entries covered by the newest snapshot are evicted from memory before they are compacted on disk", () => {
   const harness = new ReplicaHarness({ term: 3, snapshotLogBytesMin: 560 }).linked();
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3, 3, 3, 3, 3, 3], commit: 6 }));
   harness.step({ kind: "snapshot_saved", meta: snapshot([5, 3]) });
@@ -156,7 +156,7 @@ Deno.test("memory holds less of the log than the disk once a snapshot covers it"
 });
 
 // [S-6]
-Deno.test("a snapshot saved late does not go behind one installed meanwhile", () => {
+Deno.test("a local snapshot that finishes late does not supersede a newer snapshot installed meanwhile", () => {
   const harness = new ReplicaHarness({ term: 3, snapshotLogBytesMin: 30 }).linked();
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3], commit: 1 }));
   const meta = snapshot([9, 3]);
@@ -182,7 +182,7 @@ Deno.test("a corrupt snapshot does not change the state", () => {
 });
 
 // [C-4]
-Deno.test("a clean restart applies the log again from the last snapshot on", () => {
+Deno.test("a restarted single node reapplies its log to the state machine", () => {
   const harness = new ReplicaHarness({ size: 1, term: 3, log: [1, 2, 3] }).lead();
   assertEquals(harness.machine.lines, ["1.1", "2.2", "3.3"]);
 });
@@ -192,7 +192,7 @@ Deno.test("the members are the voters of the configuration, in order", () => {
 });
 
 // [P-5]
-Deno.test("clients that wait make the replica wake often enough to keep their deadlines", () => {
+Deno.test("a replica schedules a wake-up within 50 ms while a client request is pending, but not while idle", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   const idle = harness.replica.wakeAtMs;
   harness.askStatus();
@@ -200,7 +200,7 @@ Deno.test("clients that wait make the replica wake often enough to keep their de
   assertEquals(idle > 900, true);
 });
 
-Deno.test("a leader reports its role until the configuration that makes it a learner is committed", () => {
+Deno.test("a node demoted by an uncommitted configuration reports learner, but pre_candidate once it campaigns", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked();
   const voters = [n2, n3];
   const configuration = { ...members(3), voters, learners: ["n1" as NodeId] };

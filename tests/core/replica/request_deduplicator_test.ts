@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { RequestDeduplicator } from "../../../core/replica/request_deduplicator.ts";
 
 // [P-3]
-Deno.test("each number of each sender is first once, in whatever order they come", () => {
+Deno.test("isFirst is true exactly once per sender and request id, in any arrival order", () => {
   const seen = new RequestDeduplicator();
   const arrivals = [["a", 3], ["a", 1], ["b", 1], ["a", 3], ["a", 2], ["a", 1]] as const;
   assertEquals(arrivals.map(([sender, number]) => seen.isFirst(sender, number)), [
@@ -23,7 +23,7 @@ Deno.test("a request id that is no longer stored counts as a duplicate", () => {
   assertEquals(seen.isFirst("a", 5_001), true);
 });
 
-Deno.test("an active sender is not dropped for a thousand short-lived ones", () => {
+Deno.test("an active sender's request ids are not evicted by thousands of short-lived senders", () => {
   const seen = new RequestDeduplicator();
   for (let run = 1; run <= 3_000; run++) {
     seen.isFirst("steady", run);

@@ -31,7 +31,7 @@ function guardOf(directories: string, index: number, { isStateLost = false } = {
   return { guard, effects };
 }
 
-Deno.test("an empty node gets no message until all members have answered or failed to", () => {
+Deno.test("an empty node holds Raft messages until all members are probed, and is fenced if one has a conflicting store", () => {
   const elsewhere = membersOf("abc").map((member) => ({ ...member, url: "http://elsewhere" }));
   const cases: [RosterAnswer | null, string][] = [
     [null, "message"],
@@ -60,14 +60,14 @@ Deno.test("an empty node gets no message until all members have answered or fail
   }
 });
 
-Deno.test("a silent member delays an empty node until the wait is over, and others not at all", () => {
+Deno.test("an unresponsive member delays an empty node's Raft messages until a timeout, but not a node that has data", () => {
   const [empty, used] = [guardOf("???", 0), guardOf("AB?", 2)];
   for (const { guard } of [empty, used]) guard.onMessage({ kind: "tick" });
   empty.guard.onWaitOver();
   assertEquals([empty.effects, used.effects], [["message"], ["message"]]);
 });
 
-Deno.test("a response after the node has got data counts only if its store never met the member", () => {
+Deno.test("a conflicting membership response fences a node with data only if the responder's incarnation is unknown to it", () => {
   const answers = {
     restored: ofN3("--c", { clusterId: "other", index: RESTORED_INDEX_MIN }),
     other_cluster: ofN3("--c", { clusterId: "other" }),
@@ -80,12 +80,12 @@ Deno.test("a response after the node has got data counts only if its store never
   }
 });
 
-Deno.test("a node whose damaged snapshot had its members does not count as empty", () => {
+Deno.test("a node that lost its membership with a corrupt snapshot does not probe members as an empty node would", () => {
   assertEquals(guardOf("???", 0).guard.membersToAsk.length, 2);
   assertEquals(guardOf("???", 0, { isStateLost: true }).guard.membersToAsk, []);
 });
 
-Deno.test("only a member that a store has never met can end it, and two stores never link", () => {
+Deno.test("peers with conflicting incarnation ids never connect, and only a never-seen member can fence the node", () => {
   const cases = [
     { why: "a late member", own: "AB?", peer: "??c", links: true },
     { why: "the data return", own: "AB?", peer: "abc", ends: true },

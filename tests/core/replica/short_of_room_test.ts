@@ -37,7 +37,7 @@ Deno.test("a leader whose disk becomes full transfers its leadership once, and w
 });
 
 // [P-7]
-Deno.test("if that transfer fails, the leader refuses commands and does not try again", () => {
+Deno.test("a leader with a full disk whose leadership transfer fails rejects commands and does not retry the transfer", () => {
   const harness = shortLeader(3).acknowledge();
   harness.take("timeout_now");
   for (let ms = 0; ms < 3_000; ms += 100) harness.wait(100).acknowledge();
@@ -46,7 +46,7 @@ Deno.test("if that transfer fails, the leader refuses commands and does not try 
   assertEquals(harness.take("timeout_now").length, 0);
 });
 
-Deno.test("a follower's client learns that the leader's disk is full, and the follower's disk does not matter", () => {
+Deno.test("a follower with a full disk still forwards commands, and relays the leader's storage_full error", () => {
   const harness = new ReplicaHarness().linked().follow(4);
   harness.step({ kind: "disk_room", isShort: true });
   const requestId = harness.propose("grow");
@@ -62,7 +62,7 @@ Deno.test("a follower's client learns that the leader's disk is full, and the fo
   assertEquals(harness.end(requestId), "storage_full");
 });
 
-Deno.test("a leader with a full disk refuses forwarded commands", () => {
+Deno.test("a leader with a full disk rejects forwarded commands unless they free space", () => {
   const harness = shortLeader(3).acknowledge();
   for (let ms = 0; ms < 2_000; ms += 100) harness.wait(100).acknowledge();
   const { term } = harness.replica;

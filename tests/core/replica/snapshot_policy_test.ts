@@ -26,13 +26,13 @@ Deno.test("a snapshot is due after enough bytes of log, payload and headers", ()
   assertEquals(see(policy, 1).isDue(NOTHING, at(0)), true);
 });
 
-Deno.test("a large state waits for a quarter of its own size", () => {
+Deno.test("with a large state, a snapshot is due only after the log grows by a quarter of the state's size", () => {
   const policy = new SnapshotPolicy(100, snapshot([5, 1], 4_000), late);
   assertEquals(see(policy, 9).isDue(NOTHING, at(0)), false);
   assertEquals(see(policy, 30).isDue(NOTHING, at(0)), true);
 });
 
-Deno.test("after 20 seconds a quarter of the distance is enough, if that is much and the state small", () => {
+Deno.test("after 20 s, a snapshot of a small state is due at a quarter of the log threshold, but not below 16 MiB", () => {
   const MIB = 2 ** 20;
   const entry = { ...entries(0, [1])[0]!, payload: new Uint8Array(MIB) };
   /** Returns the MiB of log after which a snapshot is due, if they come after some time. */
@@ -52,7 +52,7 @@ Deno.test("after 20 seconds a quarter of the distance is enough, if that is much
   assertEquals(dueAfter(20_000, { stateMiB: 200 }), 50);
 });
 
-Deno.test("counting starts anew when one begins, and again when one is installed", () => {
+Deno.test("the count of log bytes toward the next snapshot resets when a snapshot begins or is installed", () => {
   const policy = see(new SnapshotPolicy(100, null, late), 3);
   policy.onBegin();
   assertEquals(policy.isDue(NOTHING, at(0)), false);
@@ -62,7 +62,7 @@ Deno.test("counting starts anew when one begins, and again when one is installed
   assertEquals(policy.isDue(NOTHING, at(0)), false);
 });
 
-Deno.test("what was applied since a snapshot began counts for the next", () => {
+Deno.test("entries applied while a snapshot is being written count toward the next snapshot", () => {
   const policy = see(new SnapshotPolicy(100, null, late), 3);
   policy.onBegin();
   see(policy, 3).onSaved(snapshot([3, 1]));
@@ -77,7 +77,7 @@ function measuring(logBytesMin: number, sizeBytes: number) {
   return { machine, policy };
 }
 
-Deno.test("a snapshot that found no room is retried at once, then when the state shrinks, the log grows, or after a while", () => {
+Deno.test("a snapshot that hit a full disk is retried at once, then when the state shrinks, the log grows, or after 10 s", () => {
   const { machine, policy } = measuring(100, 50);
   see(policy, 3);
   for (const isDueAgain of [true, false]) {
@@ -96,7 +96,7 @@ Deno.test("a snapshot that found no room is retried at once, then when the state
   assertEquals([policy.needsLessState(0), policy.isShortOfRoom], [false, false]);
 });
 
-Deno.test("a snapshot that found no room is retried as soon as the disk has room", () => {
+Deno.test("a snapshot that hit a full disk is retried as soon as disk space is available", () => {
   const { policy } = measuring(100, 50);
   see(policy, 3).onRoom(true, 0);
   for (let attempt = 0; attempt < 2; attempt++) {
@@ -108,7 +108,7 @@ Deno.test("a snapshot that found no room is retried as soon as the disk has room
   assertEquals(policy.isDue(NOTHING, at(9)), true);
 });
 
-Deno.test("short of room, one is due as soon as it frees more than it takes", () => {
+Deno.test("when disk space is low, a snapshot is due as soon as it would free more space than it uses", () => {
   const { machine, policy } = measuring(1_000, 400);
   see(policy, 2).onRoom(true, 0);
   assertEquals([policy.isDue(NOTHING, at(0)), policy.needsLessState(2_001)], [false, true]);
@@ -120,7 +120,7 @@ Deno.test("short of room, one is due as soon as it frees more than it takes", ()
   assertEquals(policy.isDue(NOTHING, at(9)), false);
 });
 
-Deno.test("a snapshot of mostly what was deleted since is replaced, and so is the one before it", () => {
+Deno.test("after most of the state is deleted, two new snapshots become due to replace both large ones", () => {
   const { machine, policy } = measuring(1_000, 4_000);
   machine.sizeBytes = 0;
   assertEquals(policy.isDue(NOTHING, at(0)), false, "nothing was applied since");
@@ -137,14 +137,14 @@ Deno.test("a snapshot of mostly what was deleted since is replaced, and so is th
 });
 
 // [S-10]
-Deno.test("the log may go up to the snapshot before the newest", () => {
+Deno.test("onSaved allows log compaction up to the second-newest snapshot", () => {
   const policy = new SnapshotPolicy(100, null, late);
   const through = [3, 6, 9].map((index) => policy.onSaved(snapshot([index, 1])));
   assertEquals(through, [0, 3, 6].map((index) => index as LogIndex));
 });
 
 // [S-3]
-Deno.test("while the snapshot before the newest is on its way, the next one is put off, not for ever", () => {
+Deno.test("the next snapshot is postponed, up to a limit, while an older snapshot is being sent to a follower", () => {
   const policy = see(new SnapshotPolicy(100, null, late), 3);
   assertEquals([policy.isDue(NOTHING, at(0)), policy.isDue(OLDER_IN_TRANSFER, at(0))], [
     true,
@@ -154,7 +154,7 @@ Deno.test("while the snapshot before the newest is on its way, the next one is p
 });
 
 // [X-5]
-Deno.test("a snapshot that a follower needs is due at once, but for one that is being written", () => {
+Deno.test("a snapshot that a follower needs is due at once, unless one is already being written", () => {
   const policy = new SnapshotPolicy(100, snapshot([5, 1]), late);
   assertEquals(policy.isDue(HASTE, at(0)), true);
   policy.onBegin();
@@ -164,11 +164,11 @@ Deno.test("a snapshot that a follower needs is due at once, but for one that is 
 });
 
 // [S-10]
-Deno.test("of what the newest snapshot covers, an eighth of the usual distance stays in memory", () => {
+Deno.test("the in-memory log tail behind the newest snapshot is limited to an eighth of the snapshot threshold", () => {
   assertEquals(new SnapshotPolicy(200, snapshot([5, 1], 4_000), late).trailingBytesMax, 25);
 });
 
-Deno.test("nodes that apply the same log are not due together: each draws anew, up to a quarter sooner", () => {
+Deno.test("each snapshot threshold is randomly lowered by up to a quarter, so nodes do not snapshot simultaneously", () => {
   const draws = [0, 0.5, 0.999, 0.25];
   const random = () => draws.shift() as number;
   const dueAfter = (policy: SnapshotPolicy) => {

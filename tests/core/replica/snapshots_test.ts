@@ -42,7 +42,7 @@ Deno.test("a snapshot that began before a request does not fulfil it, and the ne
   assertEquals(begun(harness), [last, last + 1]);
 });
 
-Deno.test("a snapshot request ends when the disk is full, at its deadline, and when the node stops", () => {
+Deno.test("a snapshot request fails on a full disk, at its deadline, or when the node stops", () => {
   const ends: Record<string, Input> = {
     storage_full: { kind: "snapshot_failed" },
     stopping: { kind: "stop" },

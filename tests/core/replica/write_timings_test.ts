@@ -30,7 +30,7 @@ function leading() {
   return { harness, requestId, startMs, acknowledge, sync };
 }
 
-Deno.test("a traced write returns when the leader's disk, the peers and a majority had it", () => {
+Deno.test("a traced write reports the times of the leader's fsync, each peer's acknowledgement and the quorum", () => {
   const { harness, requestId, startMs, acknowledge, sync } = leading();
   sync(3);
   acknowledge(n2, 5);
@@ -41,7 +41,7 @@ Deno.test("a traced write returns when the leader's disk, the peers and a majori
   });
 });
 
-Deno.test("a disk that is slower than a majority of the others has no part in it", () => {
+Deno.test("a traced write has no fsync time if the followers commit it before the leader's disk finishes", () => {
   const { harness, requestId, acknowledge } = leading();
   acknowledge(n2, 2);
   acknowledge(n3, 4);
@@ -72,7 +72,7 @@ Deno.test("the time that a write waits for a leader counts as queue time", () =>
   assertEquals([trace?.arrivedAtMs, trace?.times.queueMs], [startMs, ledMs - startMs]);
 });
 
-Deno.test("a follower requests timings from the leader and adds the time of its request", () => {
+Deno.test("a follower requests timings from the leader and adds when and where it forwarded the write", () => {
   const harness = new ReplicaHarness({ term: 3 }).linked().follow(3);
   const requestId = harness.proposeTraced("a");
   const atMs = harness.nowMs;

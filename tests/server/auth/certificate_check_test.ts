@@ -41,7 +41,7 @@ function reasonsIn(events: NodeEvent[]): string {
     .join();
 }
 
-Deno.test("a node keeps its certificate, and names the cause, if peers would refuse the renewal", async () => {
+Deno.test("a reload keeps the old certificate and reports the reason if peers would reject the new one", async () => {
   await using site = new InProcessCluster();
   const { credentials, events } = memberOf(site);
   using _ = credentials;
@@ -66,7 +66,7 @@ Deno.test("a node keeps its certificate, and names the cause, if peers would ref
   assertEquals([reasonsIn(events), credentials.gauges.unusable], ["reloaded ", []]);
 });
 
-Deno.test("a node that starts with a faulty certificate or secret warns once, and takes corrected ones", async () => {
+Deno.test("a node that starts with an expired certificate and a malformed secret warns once and reloads corrected files", async () => {
   await using site = new InProcessCluster();
   const [sound, secret] = [site.certificates("n1"), site.read("secret")];
   install(site, issue(site.read("ca.key"), { name: "n1", hosts: ["localhost"], days: -0.5 }));
@@ -83,7 +83,7 @@ Deno.test("a node that starts with a faulty certificate or secret warns once, an
   assertEquals([reasonsIn(events), credentials.gauges.faults], ["reloaded ,reloaded ", []]);
 });
 
-Deno.test("names match as in a handshake, and dates count for the whole chain", () => {
+Deno.test("CertificateChain matches wildcard and IP hosts like TLS does, and checks the validity dates of the CA too", () => {
   const ca = createAuthority();
   const { cert } = issue(ca.key, {
     name: "n",
@@ -103,7 +103,7 @@ Deno.test("names match as in a handshake, and dates count for the whole chain", 
 });
 
 Deno.test(
-  "a node starts with as many CAs as a handshake can carry, and not with a reversed chain",
+  "a node starts with the largest CA file that fits a handshake, and rejects a larger file or a reversed chain",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -125,7 +125,7 @@ Deno.test(
   },
 );
 
-Deno.test("a node tells a client why it refuses its certificate", async () => {
+Deno.test("the response to a client with an expired certificate says that the certificate has expired", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
   const expired = issue(site.read("ca.key"), { name: "shop", hosts: [], days: -0.5 });
@@ -134,7 +134,7 @@ Deno.test("a node tells a client why it refuses its certificate", async () => {
 });
 
 Deno.test(
-  "[system] certificates of another program are judged as a handshake judges them",
+  "[system] CertificateChain accepts valid openssl-made certificates and names the fault of those TLS would reject",
   needs("openssl"),
   async () => {
     await using site = new InProcessCluster();
@@ -178,7 +178,7 @@ basicConstraints=critical,CA:FALSE\\ncrlDistributionPoints=critical,URI:http://l
 );
 
 Deno.test(
-  "[system] the check finds the valid path of a CA that was issued several times",
+  "[system] CertificateChain finds the valid path when a CA has both a self-signed and a cross-signed certificate",
   needs("openssl"),
   async () => {
     await using site = new InProcessCluster();

@@ -11,7 +11,7 @@ import { heavy } from "../../support/heavy.ts";
 const statusOf = (call: Promise<unknown>) => call.then(() => "ok", ({ message }) => message);
 
 Deno.test(
-  "a bound certificate has its roles on every interface, until it is revoked",
+  "a client certificate bound to roles authenticates over HTTP, WebSocket, gRPC and the gateway until revoked",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -44,7 +44,7 @@ Deno.test(
   },
 );
 
-Deno.test("only a certificate that the node's CA has signed stands for its name", async () => {
+Deno.test("a bound common name authenticates only with an unexpired certificate signed by the node's CA", async () => {
   await using site = new InProcessCluster();
   await using other = new InProcessCluster();
   const node = await site.start({ ...site.tls, ...site.closed });
@@ -75,7 +75,7 @@ Deno.test("only a certificate that the node's CA has signed stands for its name"
   );
 });
 
-Deno.test("no certificate is bound while a member may go back to a release that ignores it", async () => {
+Deno.test("binding a certificate fails with members_outdated while --cluster-version-max allows a downgrade", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ "cluster-version-max": "3" });
   const { auth } = site.connect(node);
@@ -91,7 +91,7 @@ Deno.test("no certificate is bound while a member may go back to a release that 
   ]);
 });
 
-Deno.test("raftkv token binds a certificate, and a backup keeps the binding", async () => {
+Deno.test("raftkv token bind grants roles to a client certificate, and a restored backup keeps the binding", async () => {
   await using site = new InProcessCluster();
   const env: Record<string, string> = {
     RAFTKV_ENDPOINTS: (await site.start({ ...site.tls, ...site.closed })).url,
@@ -116,7 +116,7 @@ Deno.test("raftkv token binds a certificate, and a backup keeps the binding", as
   assertMatch(await run("token list"), /EXPIRES +CERTIFICATE\nclient +root +never +client\n/);
 });
 
-Deno.test("a user of etcd is a token: its name, and its secret as the password", async () => {
+Deno.test("etcd's Authenticate accepts a token's name as the user and its secret as the password", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   await using grpc = new GrpcClient(node.url);
@@ -142,7 +142,7 @@ Deno.test("a user of etcd is a token: its name, and its secret as the password",
   assertEquals(await large.status(), "16 etcdserver: invalid auth token");
 });
 
-Deno.test("an open cluster tells etcd's clients that they need no login", async () => {
+Deno.test("with auth disabled, etcd's Authenticate fails with 'authentication is not enabled'", async () => {
   await using site = new InProcessCluster();
   await using grpc = new GrpcClient((await site.start()).url);
   assertEquals(
@@ -153,7 +153,7 @@ Deno.test("an open cluster tells etcd's clients that they need no login", async 
   assertEquals((await grpc.call("healthCheck", {})).status, 1);
 });
 
-Deno.test("a call on a connection without the required certificate learns what is missing", async () => {
+Deno.test("under mutual TLS, a gRPC call without a client certificate gets UNAUTHENTICATED and the reason", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
   await using grpc = new GrpcClient(url, { ca: site.read("ca.crt") });

@@ -12,7 +12,7 @@ import { needs } from "../../support/needs.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
-  "every node knows a token, and its revocation, as soon as that is acknowledged",
+  "creating or revoking a token takes effect on every node as soon as it is acknowledged",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -45,7 +45,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a node that restarts without a leader does not show its snapshot from before the tokens",
+  "a node restarted without a leader refuses stale reads from a snapshot taken before auth was enabled",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -71,25 +71,29 @@ Deno.test(
   },
 );
 
-Deno.test("a node joins a closed cluster by its secret, and by nothing else", heavy, async () => {
-  await using site = new InProcessCluster();
-  const tls = { ...site.tls, "tls-mode": "mutual" };
-  const first = await site.start({ ...tls, ...site.closed });
-  const options = { tls: site.certificates("client"), token: site.root };
-  const { token } = await site.connect(first, options).auth.createToken("t", { roles: ["root"] });
-  const joining = { ...tls, join: first.url, data: site.path("new") };
-  const other = site.files.write("other", "the secret of another cluster");
-  await assertRejects(
-    () => site.start({ ...joining, "secret-file": other }),
-    JoinRefusedError,
-    "secret",
-  );
-  const second = await site.start(joining);
-  assertEquals(await outcomeOf(site.connect(second, { ...options, token }).put("a", 1)), "ok");
-});
+Deno.test(
+  "a node joins a cluster with auth enabled only if it has the cluster's shared secret",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const tls = { ...site.tls, "tls-mode": "mutual" };
+    const first = await site.start({ ...tls, ...site.closed });
+    const options = { tls: site.certificates("client"), token: site.root };
+    const { token } = await site.connect(first, options).auth.createToken("t", { roles: ["root"] });
+    const joining = { ...tls, join: first.url, data: site.path("new") };
+    const other = site.files.write("other", "the secret of another cluster");
+    await assertRejects(
+      () => site.start({ ...joining, "secret-file": other }),
+      JoinRefusedError,
+      "secret",
+    );
+    const second = await site.start(joining);
+    assertEquals(await outcomeOf(site.connect(second, { ...options, token }).put("a", 1)), "ok");
+  },
+);
 
 Deno.test(
-  "[system] tokens wait for the last member's upgrade, and an old release stays out then",
+  "[system] auth changes fail until every member is upgraded, and afterwards the old release cannot rejoin",
   needs(historyOf(FIRST_RELEASE)),
   () =>
     withRelease(FIRST_RELEASE, async ({ main: old }) => {

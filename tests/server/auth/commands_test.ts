@@ -28,7 +28,7 @@ class Shell {
 }
 
 Deno.test(
-  "one line closes a cluster, and its backup is closed by the same tokens",
+  "raftkv auth enable makes tokens required, and a restored backup enforces the same tokens and roles",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -62,13 +62,13 @@ Deno.test(
   },
 );
 
-Deno.test("a forgotten prefix grants nothing", async () => {
+Deno.test("raftkv role put exits with 2 for a missing, empty or wildcard prefix", async () => {
   for (const flag of ["--read", "--write=", "--read a/*"]) {
     await new Shell().fails(`role put r ${flag}`, /^2 /);
   }
 });
 
-Deno.test("the program of a lock has the fencing token, and raftkv in it the access token", async () => {
+Deno.test("lock passes the fencing token in RAFTKV_TOKEN, and a nested raftkv command still authenticates", async () => {
   await using site = new InProcessCluster();
   const env = { RAFTKV_ENDPOINTS: (await site.start(site.closed)).url, RAFTKV_TOKEN: site.root };
   const { code } = await raftkv(["lock", "l", "--", "program"], {
@@ -92,7 +92,7 @@ Deno.test("lock does not report success if the cluster does not confirm the rele
   assertMatch(`${code} ${stderr}`, /^3 .*Cannot confirm that the lock l was held/);
 });
 
-Deno.test("the audit has each change once, also after a restart, and no value or secret", async () => {
+Deno.test("the audit log records each change once across a restart, and contains no values or secrets", async () => {
   await using site = new InProcessCluster();
   const { node, token } = await site.withTenant();
   const shell = new Shell();
@@ -120,7 +120,7 @@ Deno.test("the audit has each change once, also after a restart, and no value or
   assert(!/canary|rkv_|hash/.test(log), log);
 });
 
-Deno.test("the audit log keeps two files, begins a line after a torn one, and reports a failure once", async () => {
+Deno.test("AuditLog rotates between two files, starts a new line after a torn write, and reports a failure once", async () => {
   using files = new TemporaryDirectory();
   const errors: unknown[] = [];
   const written = async (directory: string, actions: string) => {
@@ -145,7 +145,7 @@ Deno.test("the audit log keeps two files, begins a line after a torn one, and re
   assertEquals([await written(`${files.path}/none`, "ab"), errors.length], ["", 1]);
 });
 
-Deno.test("an audit log that cannot be replaced under its reader stays whole, and rotates later", async () => {
+Deno.test("AuditLog loses no lines if rotation fails while a reader is open, and rotates on a later write", async () => {
   using files = new TemporaryDirectory();
   const errors: unknown[] = [];
   const disk = { ...systemHost.disk };
@@ -175,7 +175,7 @@ Deno.test("an audit log that cannot be replaced under its reader stays whole, an
   assertEquals(errors.length, 1);
 });
 
-Deno.test("the audit log writes the lines of a large command in slices, and in their order", async () => {
+Deno.test("AuditLog yields to the event loop while writing a large command's lines, and keeps them in order", async () => {
   using files = new TemporaryDirectory();
   const log = new AuditLog({
     host: systemHost,
@@ -199,7 +199,7 @@ Deno.test("the audit log writes the lines of a large command in slices, and in t
   assert(spent.questions >= 16);
 });
 
-Deno.test("certs keeps what exists, renews on request, and writes nothing for a wrong line", async (t) => {
+Deno.test("raftkv certs keeps existing files, reissues with --renew, and writes nothing for invalid arguments", async (t) => {
   using files = new TemporaryDirectory();
   const shell = new Shell();
   const certs = `certs ${files.path}`;
@@ -230,14 +230,14 @@ Deno.test("certs keeps what exists, renews on request, and writes nothing for a 
   assertEquals(read("ca.key", "secret", "root.token"), lasting);
   assertNotEquals(read("n1.key"), own);
   await t.step({
-    ...unlessWindows("modes").step("only the owner reads a key"),
+    ...unlessWindows("modes").step("the private key file is readable only by its owner"),
     fn: () => {
       assertEquals(Deno.statSync(`${files.path}/n1.key`).mode! & 0o077, 0);
     },
   });
 });
 
-Deno.test("the command line takes an authority and a client certificate, and says which it lacks", async () => {
+Deno.test("the CLI connects with a CA and a client certificate, and its errors say which one is missing", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
   const shell = new Shell();

@@ -16,7 +16,7 @@ function dial(url: string, ca: string): Promise<string> {
   );
 }
 
-Deno.test("a malformed certificate after the server's own does not end the process", async () => {
+Deno.test("dialWs does not crash when the server sends a malformed extra certificate in its chain", async () => {
   await using site = new InProcessCluster();
   const { ca, cert, key } = site.certificates("n1");
   const junk = "-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n";
@@ -24,7 +24,7 @@ Deno.test("a malformed certificate after the server's own does not end the proce
   assert(await server.hears(() => dial(server.urlAt("localhost"), ca)));
 });
 
-Deno.test("an import sends nothing to an etcd of another CA, and names the flag", async () => {
+Deno.test("raftkv import sends nothing to an etcd server with an untrusted CA, and suggests --etcd-cacert", async () => {
   await using site = new InProcessCluster();
   await using other = new InProcessCluster();
   const { url } = await site.start();
@@ -40,7 +40,7 @@ Deno.test("an import sends nothing to an etcd of another CA, and names the flag"
   assertMatch(site.read("stderr"), /Refused the server's certificate: Its CA .* --etcd-cacert/);
 });
 
-Deno.test("the time limit of a call to etcd covers a handshake that stalls", async () => {
+Deno.test("EtcdClient's timeout also covers a stalled TLS handshake", async () => {
   await using site = new InProcessCluster();
   using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   for (const tls of [{ ca: site.read("ca.crt") }, {}]) {
@@ -75,7 +75,7 @@ async function dialByDefault(
 }
 
 Deno.test(
-  "[system] without a CA file, the runtime's CAs decide, by signatures",
+  "[system] without a CA file, dialWs and EtcdClient trust the runtime's CAs and reject a forged certificate",
   needs("openssl"),
   async () => {
     await using site = new InProcessCluster();

@@ -10,7 +10,7 @@ import { heavy } from "../../support/heavy.ts";
 
 const DAY_MS = 86_400_000;
 
-Deno.test("a token is expiring in the last tenth of its life, for at most a week", () => {
+Deno.test("ExpiringTokens lists a token during the last tenth of its lifetime, capped at one week", () => {
   let day = 0;
   const auth = new AuthTable();
   const credentials = { vouched: new Map(), hasRootToken: true };
@@ -40,7 +40,7 @@ Deno.test("a token is expiring in the last tenth of its life, for at most a week
 });
 
 Deno.test(
-  "a node warns of a token, also after a restart, and names it only to those who list tokens",
+  "status warns of an expiring token, even after a restart, and names it only to callers who may list tokens",
   heavy,
   () =>
     withStore(async (store) => {

@@ -20,7 +20,7 @@ function leasesWith(keys: readonly Key[]): LeaseTable {
   return leases;
 }
 
-Deno.test("keys, ranges and leases are granted as the single prefixes grant them", () => {
+Deno.test("GrantedKeys allows the same keys, ranges and leases as checking each granted prefix separately", () => {
   const keys = fc.array(key, { maxLength: 6 });
   fc.assert(
     fc.property(keys, keys, key, fc.option(key), (prefixes, attached, start, end) => {
@@ -43,7 +43,7 @@ Deno.test("keys, ranges and leases are granted as the single prefixes grant them
   );
 });
 
-Deno.test("the keys of a lease under one prefix take two searches, however many they are", () => {
+Deno.test("GrantedKeys.hasAll checks 4,096 lease keys under one prefix with only two lookups", () => {
   const granted = new GrantedKeys(Array.from({ length: 1_024 }, (_, at) => `${at}/` as Key));
   const leases = leasesWith(Array.from({ length: 4_096 }, (_, at) => `512/${at}` as Key));
   let searches = 0;

@@ -18,13 +18,13 @@ function dateOf(peersMs: readonly number[], ownMs = 50_500): number {
   );
 }
 
-Deno.test("a node keeps its own date unless a quorum contradicts it on one side", () => {
+Deno.test("majorityDateMs uses the local clock unless a quorum of clocks is ahead of it or a quorum is behind it", () => {
   for (const peersMs of [[], [10_000], [90_000], [10_000, 90_000], [50_900, 90_000]]) {
     assertEquals(dateOf(peersMs), 50_500);
   }
   assertEquals([dateOf([80_000, 90_000]), dateOf([10_000, 20_000])], [80_500, 20_500]);
 });
 
-Deno.test("a clock that was corrected since the reports is not corrected twice", () => {
+Deno.test("majorityDateMs does not apply the peers' reported skew again after the local clock was corrected", () => {
   assertEquals(dateOf([20_000, 20_000], 20_500), 20_500);
 });

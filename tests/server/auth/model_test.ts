@@ -182,18 +182,22 @@ class World {
   }
 }
 
-Deno.test("a million random requests are decided as the model says", heavy, () => {
-  const random = pcg32(1);
-  let granted = 0;
-  for (let worlds = 0; worlds < 10_000; worlds++) {
-    const world = new World(random);
-    for (let requests = 0; requests < 100; requests++) {
-      const { request, actual, expected } = world.decide();
-      if (actual !== expected) {
-        assertEquals(actual, expected, JSON.stringify([request, world.auth.capture()]));
+Deno.test(
+  "authorize agrees with a brute-force permission model on a million random requests",
+  heavy,
+  () => {
+    const random = pcg32(1);
+    let granted = 0;
+    for (let worlds = 0; worlds < 10_000; worlds++) {
+      const world = new World(random);
+      for (let requests = 0; requests < 100; requests++) {
+        const { request, actual, expected } = world.decide();
+        if (actual !== expected) {
+          assertEquals(actual, expected, JSON.stringify([request, world.auth.capture()]));
+        }
+        if (actual) granted++;
       }
-      if (actual) granted++;
     }
-  }
-  assert(granted > 250_000 && granted < 750_000, `${granted} were granted`);
-});
+    assert(granted > 250_000 && granted < 750_000, `${granted} were granted`);
+  },
+);

@@ -99,7 +99,7 @@ async function untilEnded({ ended }: Open, what: string): Promise<void> {
   await until(`the end of ${what}`, () => isEnded);
 }
 
-Deno.test("the removal of a CA ends the connections of its clients and peers, and no others", async () => {
+Deno.test("removing a CA from the CA file closes only the client and peer connections whose certificates it signed", async () => {
   await using site = new InProcessCluster();
   await using other = new InProcessCluster();
   await using node = portOf([site, other]);
@@ -118,7 +118,7 @@ Deno.test("the removal of a CA ends the connections of its clients and peers, an
   for (const { name, kept } of pairs) await untilEnded(kept, name);
 });
 
-Deno.test("the removal of a CA ends a link that the node has dialled, or is dialling", async () => {
+Deno.test("removing a CA closes outgoing peer connections that rely on it, including one still being dialled", async () => {
   await using site = new InProcessCluster();
   await using other = new InProcessCluster();
   await using third = new InProcessCluster();
@@ -135,43 +135,50 @@ Deno.test("the removal of a CA ends a link that the node has dialled, or is dial
   assertMatch(await late, /Refused the server's certificate/);
 });
 
-Deno.test("[system] the three steps that change the CA lose no link", slow, async () => {
-  using ports = new Ports();
-  await using site = new InProcessCluster();
-  await using next = new InProcessCluster();
-  const ids = ["n1", "n2", "n3"];
-  const cluster = ids.map((id, at) => `${id}=https://localhost:${ports.numbers[at]}`).join();
-  const install = (id: string, own: InProcessCluster, trusted: InProcessCluster[]) => {
-    const { cert, key } = own.certificates("n1");
-    const replace = (name: string, text: string) =>
-      Deno.renameSync(site.files.write("new", text), site.path(name));
-    replace(`${id}.pem`, `${cert}\n${key}`);
-    replace(`${id}.cas`, trusted.map((each) => each.read("ca.crt")).join("\n"));
-  };
-  const nodes = await Promise.all(ids.map((id, at) => {
-    install(id, site, [site]);
-    const [own, cas] = [site.path(`${id}.pem`), site.path(`${id}.cas`)];
-    const tls = { "tls-cert": own, "tls-key": own, "tls-ca": cas };
-    return site.start({ id, cluster, listen: `127.0.0.1:${ports.numbers[at]}`, ...tls });
-  }));
-  const countOf = (wanted: string) => site.events.filter(({ kind }) => kind === wanted).length;
-  const writeAll = async () => {
-    for (const node of nodes) {
-      const init = { method: "PUT", body: JSON.stringify({ value: 1 }) };
-      assert((await node.fetch(new Request(`${node.url}/v1/kv/a?timeout=60s`, init))).ok);
+Deno.test(
+  "[system] rotating the CA in three steps (trust new, reissue, drop old) drops no peer connection",
+  slow,
+  async () => {
+    using ports = new Ports();
+    await using site = new InProcessCluster();
+    await using next = new InProcessCluster();
+    const ids = ["n1", "n2", "n3"];
+    const cluster = ids.map((id, at) => `${id}=https://localhost:${ports.numbers[at]}`).join();
+    const install = (id: string, own: InProcessCluster, trusted: InProcessCluster[]) => {
+      const { cert, key } = own.certificates("n1");
+      const replace = (name: string, text: string) =>
+        Deno.renameSync(site.files.write("new", text), site.path(name));
+      replace(`${id}.pem`, `${cert}\n${key}`);
+      replace(`${id}.cas`, trusted.map((each) => each.read("ca.crt")).join("\n"));
+    };
+    const nodes = await Promise.all(ids.map((id, at) => {
+      install(id, site, [site]);
+      const [own, cas] = [site.path(`${id}.pem`), site.path(`${id}.cas`)];
+      const tls = { "tls-cert": own, "tls-key": own, "tls-ca": cas };
+      return site.start({ id, cluster, listen: `127.0.0.1:${ports.numbers[at]}`, ...tls });
+    }));
+    const countOf = (wanted: string) => site.events.filter(({ kind }) => kind === wanted).length;
+    const writeAll = async () => {
+      for (const node of nodes) {
+        const init = { method: "PUT", body: JSON.stringify({ value: 1 }) };
+        assert((await node.fetch(new Request(`${node.url}/v1/kv/a?timeout=60s`, init))).ok);
+      }
+    };
+    await until("all links", () => countOf("peer_up") >= 6);
+    await writeAll();
+    const steps = [[site, [site, next]], [next, [site, next]], [next, [next]]] as const;
+    for (const [own, trusted] of steps) {
+      // The node that dials changes first, so that the others must ask it for a new connection.
+      for (const group of [["n1"], ["n2", "n3"]]) {
+        site.events.length = 0;
+        for (const id of group) install(id, own, [...trusted]);
+        await until(
+          "the reload",
+          () => writeAll().then(() => countOf("reloaded") === group.length),
+        );
+        await writeAll();
+        assertEquals(site.events.filter(({ kind }) => kind.startsWith("peer_")), []);
+      }
     }
-  };
-  await until("all links", () => countOf("peer_up") >= 6);
-  await writeAll();
-  const steps = [[site, [site, next]], [next, [site, next]], [next, [next]]] as const;
-  for (const [own, trusted] of steps) {
-    // The node that dials changes first, so that the others must ask it for a new connection.
-    for (const group of [["n1"], ["n2", "n3"]]) {
-      site.events.length = 0;
-      for (const id of group) install(id, own, [...trusted]);
-      await until("the reload", () => writeAll().then(() => countOf("reloaded") === group.length));
-      await writeAll();
-      assertEquals(site.events.filter(({ kind }) => kind.startsWith("peer_")), []);
-    }
-  }
-});
+  },
+);

@@ -40,7 +40,7 @@ async function namesServed(
 const PUBLIC = ["health", "livez", "readyz"];
 
 Deno.test(
-  "every route but the probes needs a token, and what the store keeps of one is none",
+  "all routes except health probes return 401 without a valid token, even for the token's stored hash",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -54,7 +54,7 @@ Deno.test(
   },
 );
 
-Deno.test("no response tells a caller without a right whether a key exists", async () => {
+Deno.test("responses to a caller without permission do not reveal whether a key exists", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   // One at a time: in a burst, the last ones can time out in the queue.
@@ -69,7 +69,7 @@ Deno.test("no response tells a caller without a right whether a key exists", asy
 });
 
 for (const [way, options] of [["WebSockets", {}], ["HTTP", { webSocket: false }]] as const) {
-  Deno.test(`a client does what its role allows, and no more, over ${way}`, async () => {
+  Deno.test(`a client over ${way} can do what its role allows and gets permission_denied for the rest`, async () => {
     await using site = new InProcessCluster();
     const { node, root, token } = await site.withTenant();
     const kv = site.connect(node, { token, ...options });
@@ -94,7 +94,7 @@ for (const [way, options] of [["WebSockets", {}], ["HTTP", { webSocket: false }]
     assert(lock.token > 0);
   });
 
-  Deno.test(`a watch ends with its right, and gets no later event, over ${way}`, async () => {
+  Deno.test(`a watch over ${way} fails without further events once its permission or token is revoked`, async () => {
     await using site = new InProcessCluster();
     const { node, root, token } = await site.withTenant();
     const kv = site.connect(node, { token, ...options });
@@ -113,7 +113,7 @@ for (const [way, options] of [["WebSockets", {}], ["HTTP", { webSocket: false }]
   });
 }
 
-Deno.test("a watch ends when its token expires, or the file of the root token changes", async () => {
+Deno.test("a watch fails as unauthenticated when its token expires or the root token file changes", async () => {
   await using site = new InProcessCluster();
   const { node, root } = await site.withTenant();
   const { token } = await root.auth.createToken("short", { roles: ["own"], ttl: 1 });
@@ -125,7 +125,7 @@ Deno.test("a watch ends when its token expires, or the file of the root token ch
   assertEquals(await site.connect(node, { token: site.root }).get("a"), null);
 });
 
-Deno.test("wrong requests about tokens and roles change nothing", async () => {
+Deno.test("invalid token and role requests fail with the right error code and change nothing", async () => {
   await using site = new InProcessCluster();
   const { root: { auth } } = await site.withTenant();
   const state = () => Promise.all([auth.roles(), auth.tokens(), auth.status()]);
@@ -161,7 +161,7 @@ Deno.test("wrong requests about tokens and roles change nothing", async () => {
   assertEquals(await state(), before);
 });
 
-Deno.test("an open node ignores the token of a proxy, and does not lock everybody out", async () => {
+Deno.test("with auth disabled, an unknown bearer token is ignored for writes but cannot be used to enable auth", async () => {
   await using site = new InProcessCluster();
   const kv = site.connect(await site.start(), { token: "of-a-proxy", webSocket: false });
   assertEquals(await outcomeOf(kv.auth.configure({ enabled: true })), "permission_denied");
@@ -169,7 +169,7 @@ Deno.test("an open node ignores the token of a proxy, and does not lock everybod
 });
 
 Deno.test(
-  "[system] the page asks for a token, and offers only what that allows",
+  "[system] the dashboard asks for a token and shows only the actions that the token permits",
   needs("chromium"),
   async () => {
     await using site = new InProcessCluster();

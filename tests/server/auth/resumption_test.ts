@@ -44,7 +44,7 @@ async function resume(
   return await request(after, "-sess_in");
 }
 
-Deno.test("a certificate that was refused stays refused when its session is resumed", async () => {
+Deno.test("a client with an untrusted certificate still gets 401 when it resumes its TLS session", async () => {
   await using site = new InProcessCluster();
   await using other = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
@@ -54,7 +54,7 @@ Deno.test("a certificate that was refused stays refused when its session is resu
   assertEquals(await statusesOf(url, member), [200, 200, 200]);
 });
 
-Deno.test("a session outlasts a further CA, and ends with the removal of its own", async () => {
+Deno.test("a resumed TLS session stays valid when another CA is added, and gets 401 once its own CA is removed", async () => {
   await using site = new InProcessCluster();
   await using other = new InProcessCluster();
   const trust = (...sites: InProcessCluster[]) =>
@@ -71,7 +71,7 @@ Deno.test("a session outlasts a further CA, and ends with the removal of its own
 });
 
 Deno.test(
-  "[system] a client whose session has a refused certificate may show its new one",
+  "[system] resuming a TLS session with an untrusted certificate falls back to a full handshake where the protocol allows",
   needs("openssl"),
   async () => {
     await using site = new InProcessCluster();

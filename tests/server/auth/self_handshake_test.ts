@@ -36,7 +36,7 @@ async function renew(site: InProcessCluster, name: string): Promise<string> {
 }
 
 Deno.test(
-  "[system] a node keeps certificates that work if no handshake can use the new ones",
+  "[system] a reload keeps the old certificate if the new one fails the node's TLS handshake with itself",
   needs("openssl"),
   async () => {
     await using site = new InProcessCluster();
@@ -50,7 +50,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a node that starts with such certificates warns, and takes any others",
+  "[system] a node that starts with a certificate that fails its self-handshake warns and accepts any replacement",
   needs("openssl"),
   async () => {
     await using site = new InProcessCluster();
@@ -62,7 +62,7 @@ Deno.test(
   },
 );
 
-Deno.test("a single node needs no CA for its handshake", async () => {
+Deno.test("a single node without --tls-ca passes its self-handshake and reloads a new certificate", async () => {
   await using site = new InProcessCluster();
   await using next = new InProcessCluster();
   const pemOf = (owner: InProcessCluster) => `${owner.read("n1.crt")}\n${owner.read("n1.key")}`;

@@ -39,7 +39,7 @@ class Store {
   }
 }
 
-Deno.test("a write is decided at its place in the log, whatever the node that took it thought", () => {
+Deno.test("the state machine checks a write's token and permissions when it applies the log entry", () => {
   const store = new Store();
   assertEquals(store.send("h", WRITE), "ok");
   assertEquals(
@@ -55,7 +55,7 @@ Deno.test("a write is decided at its place in the log, whatever the node that to
   assertEquals([store.machine.size, store.machine.get(keyOf("a"))?.version], [1, 1]);
 });
 
-Deno.test("a token expires by the time of the entry, and then gives its name back", () => {
+Deno.test("a token expires by the log entry's timestamp, after which its name can be reused", () => {
   const store = new Store();
   const again = {
     kind: "create_token",
@@ -67,7 +67,7 @@ Deno.test("a token expires by the time of the entry, and then gives its name bac
   assertEquals([store.send("h", WRITE), store.change(again)], ["unauthenticated", "ok"]);
 });
 
-Deno.test("a repeated write takes effect once from any address, and no stranger gets its result", () => {
+Deno.test("a write with an idempotency key is replayed for the same token from any address, but not for other tokens", () => {
   const store = new Store();
   const named = { ...WRITE, once: { idempotencyKey: "k" } };
   assertEquals([store.send("h", named), store.send("h", named, "::1")], ["ok", "replayed"]);
@@ -80,14 +80,14 @@ Deno.test("a repeated write takes effect once from any address, and no stranger 
   ]);
 });
 
-Deno.test("a new role gives nothing to the tokens of a deleted one with its name", () => {
+Deno.test("recreating a deleted role does not restore the permissions of the tokens that had it", () => {
   const store = new Store();
   store.change({ kind: "delete_role", name: "r" });
   store.change({ kind: "put_role", role: ROLE });
   assertEquals(store.send("h", WRITE), "permission_denied");
 });
 
-Deno.test("the role after the thousandth is refused", () => {
+Deno.test("creating more than 1,000 roles fails with auth_full, but existing roles can still be updated", () => {
   const store = new Store();
   const results = Array.from(
     { length: 1_000 },
@@ -97,7 +97,7 @@ Deno.test("the role after the thousandth is refused", () => {
   assertEquals(store.change({ kind: "put_role", role: ROLE }), "ok");
 });
 
-Deno.test("a snapshot has settings, roles, tokens and authors, and a new version only then", () => {
+Deno.test("a snapshot round-trips auth settings, roles, tokens and key authors, and uses format 2 only if it has them", () => {
   const store = new Store();
   for (let at = 0; at < 5_000; at++) {
     store.send("h", { kind: "commit", operations: [put(`a${at}`, "")] });
@@ -115,7 +115,7 @@ Deno.test("a snapshot has settings, roles, tokens and authors, and a new version
   assertEquals([snapshotBytes(new KvStateMachine())[4], bytes[4]], [1, 2]);
 });
 
-Deno.test("an author goes with its key, and with the audit", () => {
+Deno.test("a key's recorded author is dropped when the key is deleted or expires, or when auditing is disabled", () => {
   const store = new Store();
   const authors = () =>
     ["a1", "a2", "a3"].map((key) => store.machine.auth.authorOf(keyOf(key))?.token);

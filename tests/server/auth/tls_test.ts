@@ -42,7 +42,7 @@ const MODES = {
 };
 
 for (const [mode, { clients, peers }] of Object.entries(MODES)) {
-  Deno.test(`the mode ${mode} admits the documented clients and peers`, async () => {
+  Deno.test(`--tls-mode ${mode} accepts only the documented kinds of clients and peers`, async () => {
     await using site = new InProcessCluster();
     await using other = new InProcessCluster();
     const { host } = new URL((await site.start({ ...site.tls, "tls-mode": mode })).url);
@@ -87,7 +87,7 @@ Deno.test("HTTP/1.1, WebSockets and HTTP/2 carry large values over TLS", async (
   await once(session, "close");
 });
 
-Deno.test("a node uses changed certificates, and keeps the old ones while the new do not fit", async () => {
+Deno.test("a node reloads changed certificate files, and keeps the old pair while certificate and key do not match", async () => {
   await using site = new InProcessCluster();
   await using next = new InProcessCluster();
   const { url } = await site.start(site.tls);
@@ -99,7 +99,7 @@ Deno.test("a node uses changed certificates, and keeps the old ones while the ne
   assertEquals(await statusOf(`${url}/kv`, { ca: next.read("ca.crt") }), 200);
 });
 
-Deno.test("wrong settings of TLS end the start, and name the setting", async () => {
+Deno.test("invalid TLS settings fail startup with a ConfigError that names the flag", async () => {
   await using site = new InProcessCluster();
   const wrong: readonly (readonly [Record<string, string>, string])[] = [
     [{ "tls-mode": "mutual" }, "--tls-mode: TLS needs both"],
@@ -118,7 +118,7 @@ Deno.test("wrong settings of TLS end the start, and name the setting", async () 
   }
 });
 
-Deno.test("a stalled handshake, and a client that reads nothing, are let go", async () => {
+Deno.test("the listener closes connections with a stalled TLS handshake or a client that never reads the response", async () => {
   await using site = new InProcessCluster();
   const file = (name: string) => ({ path: site.path(name), source: name });
   using credentials = new Credentials({
@@ -164,30 +164,34 @@ Deno.test("a stalled handshake, and a client that reads nothing, are let go", as
   await Promise.all([hasty.close(), patient.close()]);
 });
 
-Deno.test("[system] the client takes certificates and a token in Node", needs("node"), async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start({ ...site.tls, ...site.closed, "tls-mode": "mutual" });
-  await using bundler = new Program(Deno.execPath(), [
-    "bundle",
-    "--quiet",
-    "--platform=browser",
-    "-o",
-    site.path("client.mjs"),
-    import.meta.resolve("@raftkv/client"),
-  ]);
-  await bundler.ended;
-  const options = { endpoints: [url], token: site.root, tls: site.certificates("client") };
-  const script = site.files.write(
-    "main.mjs",
-    `import { connect } from "./client.mjs";
+Deno.test(
+  "[system] the client library connects from Node.js with mutual TLS and a token",
+  needs("node"),
+  async () => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start({ ...site.tls, ...site.closed, "tls-mode": "mutual" });
+    await using bundler = new Program(Deno.execPath(), [
+      "bundle",
+      "--quiet",
+      "--platform=browser",
+      "-o",
+      site.path("client.mjs"),
+      import.meta.resolve("@raftkv/client"),
+    ]);
+    await bundler.ended;
+    const options = { endpoints: [url], token: site.root, tls: site.certificates("client") };
+    const script = site.files.write(
+      "main.mjs",
+      `import { connect } from "./client.mjs";
       const kv = connect(${JSON.stringify(options)});
       const { revision } = await kv.put("a", "é");
       for await (const { entry } of kv.watch({ key: "a", revision })) {
         console.log(entry.value);
         await kv.close();
       }`,
-  );
-  await using program = new Program("node", [script]);
-  await program.ended;
-  assertMatch(program.stdout + program.stderr, /^é\n$/);
-});
+    );
+    await using program = new Program("node", [script]);
+    await program.ended;
+    assertMatch(program.stdout + program.stderr, /^é\n$/);
+  },
+);

@@ -20,7 +20,7 @@ async function saveAroundAgreement(site: BackupSite, hours: number) {
   return backups;
 }
 
-Deno.test("it outlasts rotation and a restart, until the members agree again", async () => {
+Deno.test("the last backup before a successful consistency check survives rotation and restart until the next one succeeds", async () => {
   using site = new BackupSite();
   await saveAroundAgreement(site, 5);
   assertEquals(await site.revisions(), [3, 7, 8]);
@@ -33,7 +33,7 @@ Deno.test("it outlasts rotation and a restart, until the members agree again", a
   assertEquals(await site.revisions(), [9, 10, 11]);
 });
 
-Deno.test("a later backup of the same revision does not take its place", async () => {
+Deno.test("rotation keeps the last backup before a consistency check even if later backups have the same revision", async () => {
   using site = new BackupSite();
   const backups = await saveAroundAgreement(site, 0);
   const agreed = (await listScheduled(site.directory)).at(-1)!;
@@ -42,7 +42,7 @@ Deno.test("a later backup of the same revision does not take its place", async (
   assertEquals((await listScheduled(site.directory))[0]!.path, agreed.path);
 });
 
-Deno.test("if it is damaged, the one before it stays", async () => {
+Deno.test("if the last backup before a consistency check is damaged, rotation keeps the previous one instead", async () => {
   using site = new BackupSite();
   const backups = await saveAroundAgreement(site, 1);
   const { path } = (await listScheduled(site.directory))[1]!;
@@ -51,7 +51,7 @@ Deno.test("if it is damaged, the one before it stays", async () => {
   assertEquals(await site.revisions(), [2, 6, 7]);
 });
 
-Deno.test("it yields to a full disk only while no difference stands", async () => {
+Deno.test("a full disk deletes the last backup before a consistency check only while the members' contents do not differ", async () => {
   using site = new BackupSite();
   const backups = await saveAroundAgreement(site, 3);
   const difference = { sides: [["n1"], ["n2"]] as NodeId[][], hasMajority: false };
@@ -65,7 +65,7 @@ Deno.test("it yields to a full disk only while no difference stands", async () =
   assertEquals(await site.revisions(), [6]);
 });
 
-Deno.test("if another member deletes it meanwhile, a node neither fails nor rotates", async () => {
+Deno.test("if another member deletes the backup kept for a consistency check, the node reports no failure and skips rotation", async () => {
   using site = new BackupSite();
   const backups = await saveAroundAgreement(site, 1);
   const agreed = (await listScheduled(site.directory))[1]!;

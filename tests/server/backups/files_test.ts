@@ -4,7 +4,7 @@ import type { Disk } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
-Deno.test("a backup syncs after each half a megabyte, as a snapshot does", async () => {
+Deno.test("writeBackup syncs the file after every 512 KiB and at the end", async () => {
   using directory = new TemporaryDirectory();
   const draft = `${directory.path}/draft`;
   const syncedKib: number[] = [];

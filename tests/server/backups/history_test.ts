@@ -53,7 +53,7 @@ function othersOf({ directory }: ScheduledBackups): string[] {
   return directory!.others.map(({ kind, store, count }) => `${kind} ${store} ${count}`);
 }
 
-Deno.test("backups rotate across elections and restarts, also beyond the record", async () => {
+Deno.test("backups keep rotating across elections and restarts, even when older than the recorded term history", async () => {
   using site = new BackupSite();
   const store = new RecordedStore(site);
   for (let left = 6; left > 0; left--) {
@@ -63,7 +63,7 @@ Deno.test("backups rotate across elections and restarts, also beyond the record"
   assertEquals(await site.revisions(), [9, 11, 13]);
 });
 
-Deno.test("the backups of a lost history stay after the revision and the record have passed them", async () => {
+Deno.test("backups from before a rollback are kept as lost even after the store passes their revision and terms", async () => {
   using site = new BackupSite();
   await run(site, new RecordedStore(site), 2);
   // It begins the same term at the same index, and passes the backups before the node sees them.
@@ -75,14 +75,14 @@ Deno.test("the backups of a lost history stay after the revision and the record 
   assertEquals(othersOf(await run(site, setBack, 4)), [`lost ${FIRST}.lost 2`]);
 });
 
-Deno.test("without a record, a backup that was once ahead of its store stays", async () => {
+Deno.test("without a term history, backups that were once ahead of the store's revision are kept as lost", async () => {
   using site = new BackupSite();
   await run(site, new Store(FIRST), 5);
   await run(site, new Store(FIRST), 6);
   assertEquals(othersOf(await run(site, site.store, 4)), [`lost ${FIRST}.lost 3`]);
 });
 
-Deno.test("when the newer disk returns, its backups rotate and those of the older one stay", async () => {
+Deno.test("when a rollback is undone, the original history's backups rotate and the rolled-back history's are kept", async () => {
   using site = new BackupSite();
   const newer = new RecordedStore(site);
   await run(site, newer, 2);
@@ -91,7 +91,7 @@ Deno.test("when the newer disk returns, its backups rotate and those of the olde
   assertEquals([...Deno.readDirSync(site.directory)].length, 5);
 });
 
-Deno.test("only the store that began later has replaced the other, whichever files remain", async () => {
+Deno.test("of two stores that share a backup directory, only the newer one reports the other's backups as lost", async () => {
   using site = new BackupSite();
   const real = new RecordedStore(site);
   await run(site, real, 2);
@@ -121,7 +121,7 @@ Deno.test("a damaged backup is reported and replaced, in a running node and afte
   }
 });
 
-Deno.test("a node names the latest sound backup of a lost store", async () => {
+Deno.test("the report of a lost store's backups names the latest undamaged file", async () => {
   using site = new BackupSite();
   await run(site, site.store, 2);
   const [sound, damaged] = await listScheduled(site.directory);
@@ -130,7 +130,7 @@ Deno.test("a node names the latest sound backup of a lost store", async () => {
   assertEquals(directory?.others[0]?.file, sound!.path);
 });
 
-Deno.test("a backup that cannot be read stays, and the others rotate", async () => {
+Deno.test("rotation keeps an unreadable backup and still deletes the other old ones", async () => {
   using site = new BackupSite();
   await run(site, site.store, 1);
   const { openReader } = site.disk;
@@ -141,7 +141,7 @@ Deno.test("a backup that cannot be read stays, and the others rotate", async () 
 });
 
 Deno.test(
-  "a node on a cold copy finds the lost history by its snapshot, and the remedy ends that",
+  "a node started from an old copy of its data reports the rollback until the suggested snapshot remove is run",
   heavy,
   async () => {
     await using site = new InProcessCluster();

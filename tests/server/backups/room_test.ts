@@ -24,7 +24,7 @@ class SmallSite extends BackupSite {
   }
 }
 
-Deno.test("the oldest backups make room for a new one, and the status says so", async () => {
+Deno.test("on a small disk, the oldest backups are deleted to fit a new one and shortOfRoom is reported", async () => {
   using site = new SmallSite();
   site.units = 2.5;
   const backups = site.start();
@@ -35,7 +35,7 @@ Deno.test("the oldest backups make room for a new one, and the status says so", 
   assertEquals([await site.revisions(), backups.directory?.shortOfRoom], [[5, 6, 7], false]);
 });
 
-Deno.test("a backup that cannot fit is skipped, and costs no older one", async () => {
+Deno.test("a backup that cannot fit on the disk is skipped without deleting older backups", async () => {
   using site = new SmallSite();
   site.units = 3.5;
   const backups = site.start();
@@ -45,7 +45,7 @@ Deno.test("a backup that cannot fit is skipped, and costs no older one", async (
   assertMatch(backups.state.failure ?? "", /^Skipped: .* the log needs, in "/);
 });
 
-Deno.test("the log gets its room without a majority too, but not that of the last backup", async () => {
+Deno.test("old backups are deleted to free space for the log even without a quorum, but the last one is kept", async () => {
   using site = new SmallSite();
   site.store = new Store(SECOND);
   await site.runHours(site.start(), 2, UNIT);
@@ -61,7 +61,7 @@ Deno.test("the log gets its room without a majority too, but not that of the las
   assertEquals(await site.revisions(SECOND), [2, 3]);
 });
 
-Deno.test("the backup that stays is the latest that loads", async () => {
+Deno.test("when backups are deleted to free space, the latest undamaged one is kept", async () => {
   using site = new SmallSite();
   const backups = site.start();
   await site.runHours(backups, 3, UNIT);
@@ -72,7 +72,7 @@ Deno.test("the backup that stays is the latest that loads", async () => {
   assertMatch(JSON.stringify(site.events.at(-2)), /"backup_failed".*Z-4-.* It ends early/);
 });
 
-Deno.test("backups leave room only on the volume of the log, or in its pool", async () => {
+Deno.test("backups reserve space for the log only if they share its volume or storage pool", async () => {
   for (const [dataFreeBytes, isSaved] of [[50 * UNIT, true], [2 * UNIT, false]] as const) {
     using site = new SmallSite();
     site.disk.volumeOf = (directory) => Promise.resolve(directory === site.data ? 1 : 2);
@@ -83,7 +83,7 @@ Deno.test("backups leave room only on the volume of the log, or in its pool", as
   }
 });
 
-Deno.test("a node that may not see the free space acts once a write has found none", async () => {
+Deno.test("if free space is unknown, old backups are deleted only after a write fails for lack of space", async () => {
   using site = new SmallSite();
   site.disk.freeBytes = () => Promise.resolve(null);
   const backups = site.start();

@@ -11,7 +11,7 @@ import { until } from "../../support/harness/until.ts";
 import { BackupSite, HOUR_MS, MINUTE_MS } from "./backup_site.ts";
 import { heavy } from "../../support/heavy.ts";
 
-Deno.test("a node writes one backup that loads in each interval, and keeps the last ones", async () => {
+Deno.test("a node writes one restorable backup per interval and keeps only the most recent ones", async () => {
   using site = new BackupSite();
   const backups = site.start();
   await site.runHours(backups, 4);
@@ -32,7 +32,7 @@ Deno.test("a node writes one backup that loads in each interval, and keeps the l
   assertEquals([await restarted.maybeSave(), restarted.state.last], [false, last]);
 });
 
-Deno.test("members that share a directory write one backup, and stand in for each other", async () => {
+Deno.test("members that share a backup directory write one backup per interval, and one takes over if the other misses it", async () => {
   using site = new BackupSite();
   site.store.put();
   const [first, second] = [site.start("n1"), site.start("n2")];
@@ -43,7 +43,7 @@ Deno.test("members that share a directory write one backup, and stand in for eac
   assertEquals([await second.maybeSave(), await first.maybeSave()], [true, false]);
 });
 
-Deno.test("a backup that would not load gets no name and replaces none", async () => {
+Deno.test("a backup that fails verification is discarded and reported, and no older backup is deleted", async () => {
   using site = new BackupSite();
   const backups = site.start();
   await site.runHours(backups, 3);
@@ -62,7 +62,7 @@ Deno.test("a backup that would not load gets no name and replaces none", async (
   assertEquals([await backups.maybeSave(), backups.state.failure], [true, null]);
 });
 
-Deno.test("a file in the place of the directory stays, and the failure names the setting", async () => {
+Deno.test("if --backup-dir is a regular file, the backup fails with an error naming the flag and the file is untouched", async () => {
   using site = new BackupSite();
   Deno.writeTextFileSync(site.directory, "mine");
   const backups = site.start();
@@ -71,7 +71,7 @@ Deno.test("a file in the place of the directory stays, and the failure names the
   assertEquals(Deno.readTextFileSync(site.directory), "mine");
 });
 
-Deno.test("a node without a quorum waits, and one that stops leaves no draft", async () => {
+Deno.test("a node without a leader skips the backup without a failure, and stopping mid-backup leaves no partial file", async () => {
   using site = new BackupSite();
   const backups = site.start();
   site.store.failure = new ApiError("no_leader");
@@ -82,7 +82,7 @@ Deno.test("a node without a quorum waits, and one that stops leaves no draft", a
   assertEquals([await saving, [...Deno.readDirSync(site.directory)], site.events], [false, [], []]);
 });
 
-Deno.test("a disk that hangs is a failure, delays a stop only briefly, and may return", async () => {
+Deno.test("a hung disk is reported as a backup failure after 30 s, delays shutdown by at most 5 s, and can recover", async () => {
   for (const isStopped of [true, false]) {
     using site = new BackupSite();
     const [called, returned] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
@@ -112,7 +112,7 @@ Deno.test("a disk that hangs is a failure, delays a stop only briefly, and may r
   }
 });
 
-Deno.test("a draft that a crash has left is deleted once it is old", async () => {
+Deno.test("a .partial backup file left by a crash is deleted once it is old", async () => {
   using site = new BackupSite();
   Deno.mkdirSync(site.directory);
   const [old, fresh] = [1, 2].map(() =>
@@ -125,16 +125,20 @@ Deno.test("a draft that a crash has left is deleted once it is old", async () =>
   assertEquals(drafts.map(({ name }) => join(site.directory, name)), [fresh]);
 });
 
-Deno.test("every node knows the last backup and the failures of the others", heavy, async () => {
-  await using site = new InProcessCluster({ security: "none" });
-  await site.startMember("n1", { "backup-dir": site.path("backups") });
-  await site.startMember("n2", { "backup-dir": site.files.write("a file", "") });
-  const third = site.connect(await site.startMember("n3"));
-  await until("n3 to hear of both", async () => {
-    const { backups } = await third.status();
-    return backups?.last?.nodeId === "n1" && backups.failures[0]?.nodeId === "n2";
-  });
-  assertMatch(await third.metrics(), /^raftkv_backup_age_seconds \d/m);
-  const second = site.connect(site.node("n2"));
-  assertMatch(await second.metrics(), /^raftkv_backup_failing 1$/m);
-});
+Deno.test(
+  "a node's status shows the other members' latest backup and backup failures",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster({ security: "none" });
+    await site.startMember("n1", { "backup-dir": site.path("backups") });
+    await site.startMember("n2", { "backup-dir": site.files.write("a file", "") });
+    const third = site.connect(await site.startMember("n3"));
+    await until("n3 to hear of both", async () => {
+      const { backups } = await third.status();
+      return backups?.last?.nodeId === "n1" && backups.failures[0]?.nodeId === "n2";
+    });
+    assertMatch(await third.metrics(), /^raftkv_backup_age_seconds \d/m);
+    const second = site.connect(site.node("n2"));
+    assertMatch(await second.metrics(), /^raftkv_backup_failing 1$/m);
+  },
+);

@@ -18,7 +18,7 @@ function startWithoutId(site: BackupSite, nodeId?: string): ScheduledBackups {
   return backups;
 }
 
-Deno.test("the backups of a lost store outlive an empty one that passes their revision", async () => {
+Deno.test("a new empty store does not rotate out the previous store's backups, even after passing their revision", async () => {
   using site = new BackupSite();
   await site.runHours(site.start(), 3);
   site.store = new Store(SECOND);
@@ -28,7 +28,7 @@ Deno.test("the backups of a lost store outlive an empty one that passes their re
   assertEquals(othersOf(backups), [`lost ${FIRST} 3`]);
 });
 
-Deno.test("a store is lost only if it had data, and was neither restored nor still runs", async () => {
+Deno.test("another store's backups count as lost only if it had data, was not restored and no longer writes backups", async () => {
   using site = new BackupSite();
   const neighbour = site.start("n1", "abc");
   await neighbour.maybeSave();
@@ -52,7 +52,7 @@ Deno.test("a store is lost only if it had data, and was neither restored nor sti
   }
 });
 
-Deno.test("a node judges no backup before it has reached a majority", async () => {
+Deno.test("a node neither classifies nor deletes backups before it has reached a quorum", async () => {
   using site = new BackupSite();
   await site.runHours(site.start(), 2);
   site.store = new Store(null);
@@ -62,7 +62,7 @@ Deno.test("a node judges no backup before it has reached a majority", async () =
   assertEquals([backups.directory, await site.revisions()], [null, [2, 3]]);
 });
 
-Deno.test("a new store waits a minute for its id before its first backup", async () => {
+Deno.test("a new store waits up to a minute for its store ID before writing its first backup", async () => {
   using site = new BackupSite();
   site.store = new Store(null);
   const backups = site.start();
@@ -72,7 +72,7 @@ Deno.test("a new store waits a minute for its id before its first backup", async
   assertEquals(await backups.maybeSave(), true);
 });
 
-Deno.test("of backups without an id, a node deletes only those that its process wrote", async () => {
+Deno.test("a node rotates backups without a store ID only if the current process wrote them", async () => {
   using site = new BackupSite();
   site.store = new Store(null);
   await site.runHours(startWithoutId(site), 4);
@@ -97,7 +97,7 @@ Deno.test("of backups without an id, a node deletes only those that its process 
 });
 
 for (const id of [SECOND, null]) {
-  Deno.test(`a loss without an id stays known after the store ${id ?? "without one"} has passed it`, async () => {
+  Deno.test(`backups without a store ID stay marked as lost after the next store ${id ?? "without one"} passes their revision`, async () => {
     using site = new BackupSite();
     site.store = new Store(null);
     await site.runHours(startWithoutId(site), 3);
@@ -111,7 +111,7 @@ for (const id of [SECOND, null]) {
   });
 }
 
-Deno.test("a store that was set back keeps the backups that are ahead of it", async () => {
+Deno.test("a rolled-back store keeps the backups whose revision is ahead of its own", async () => {
   using site = new BackupSite();
   for (let left = 10; left > 0; left--) site.store.put();
   await site.runHours(site.start(), 2);

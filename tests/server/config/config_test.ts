@@ -33,7 +33,7 @@ function assertRefused(given: Given, source: string): void {
 const SECRET = "correct horse battery";
 const CLUSTER = "n1=http://10.0.0.1:8001,n2=http://10.0.0.2:8001,n3=http://10.0.0.3:8001";
 
-Deno.test("a node that is told nothing is a store of one, for this machine alone", () => {
+Deno.test("the default configuration is a single node that listens on 127.0.0.1:8001", () => {
   assertEquals(load({}), {
     id: null,
     host: "127.0.0.1",
@@ -56,14 +56,14 @@ Deno.test("a node that is told nothing is a store of one, for this machine alone
   } as unknown);
 });
 
-Deno.test("a member of a cluster finds its URL in the list", () => {
+Deno.test("a node takes its own URL from its entry in --cluster", () => {
   const config = load({ flags: { id: "n2", cluster: CLUSTER, data: "/var/lib/raftkv" } });
   assertEquals(config.url, "http://10.0.0.2:8001");
   assertEquals(config.members.map(({ id }) => `${id}`), ["n1", "n2", "n3"]);
   assertEquals(config.dataDirectory, "/var/lib/raftkv");
 });
 
-Deno.test("flags go before the environment, the environment before the file, for each setting", () => {
+Deno.test("for every setting, flags override environment variables, which override the config file", () => {
   using files = new TemporaryDirectory();
   const values: Readonly<Record<string, readonly [string, string, string]>> = {
     id: ["a", "b", "c"],
@@ -150,19 +150,19 @@ Deno.test("flags go before the environment, the environment before the file, for
   }
 });
 
-Deno.test("backups are refused in the data directory, with which they would be lost", () => {
+Deno.test("--backup-dir is rejected if it is inside the data directory", () => {
   for (const directory of ["d", "./d/backups"]) {
     assertRefused({ flags: { data: "d", "backup-dir": directory } }, "--backup-dir");
   }
   assertEquals(load({ flags: { data: "d", "backup-dir": "d2" } }).backups?.directory, "d2");
 });
 
-Deno.test("a secret is not taken from the command line, where others can read it", () => {
+Deno.test("the cluster secret is read from RAFTKV_SECRET but never from a command-line flag", () => {
   assertEquals(load({ flags: { secret: SECRET } }).secret, null);
   assertEquals(load({ env: { RAFTKV_SECRET: SECRET } }).secret, SECRET);
 });
 
-Deno.test("a secret may lie in a file of its own, whose last line may end", () => {
+Deno.test("--secret-file reads the secret from a file and strips only a trailing newline", () => {
   using files = new TemporaryDirectory();
   const listen = "0.0.0.0:8001";
   for (const end of ["", "\n", "\r\n"]) {
@@ -177,7 +177,7 @@ Deno.test("a secret may lie in a file of its own, whose last line may end", () =
   );
 });
 
-Deno.test("a secret's file that is missing, short or not the only secret is refused and not shown", () => {
+Deno.test("a secret file that is missing, too short or combined with RAFTKV_SECRET is rejected without showing the secret", () => {
   using files = new TemporaryDirectory();
   const refusalOf = (path: string, env: ConfigSources["env"] = {}) =>
     assertThrows(() => load({ env: { RAFTKV_SECRET_FILE: path, ...env } }), ConfigError).message;
@@ -196,14 +196,14 @@ Deno.test("a secret's file that is missing, short or not the only secret is refu
   );
 });
 
-Deno.test("a wrong value is named with its source and shown, unless it is a secret", () => {
+Deno.test("a ConfigError names the setting's source and quotes the invalid value, unless it is a secret", () => {
   const { message } = assertThrows(() => load({ env: { RAFTKV_LISTEN: "8001x" } }), ConfigError);
   assertEquals(message, 'RAFTKV_LISTEN: Expected HOST:PORT, as in 127.0.0.1:8001: "8001x"');
   const secret = assertThrows(() => load({ env: { RAFTKV_SECRET: "short" } }), ConfigError);
   assertEquals(secret.message, "RAFTKV_SECRET: Expected at least 16 characters");
 });
 
-Deno.test("malformed values are refused, each with its source", () => {
+Deno.test("malformed values are rejected with an error that names the flag, variable or config file field", () => {
   const wrong: Readonly<Record<string, readonly string[]>> = {
     id: ["", "a b", "é", "n/1", "x".repeat(65)],
     listen: ["", "host", "host:", ":8001", "host:65536", "host:-1", "a:b:1", "[::1]", "[::1]8001"],
@@ -239,7 +239,7 @@ Deno.test("malformed values are refused, each with its source", () => {
   }
 });
 
-Deno.test("addresses come with a name, an IPv6 address in brackets, or a port alone", () => {
+Deno.test("--listen accepts a host name, a bracketed IPv6 address or a bare port", () => {
   const read = (listen: string) => {
     const { host, port } = load({ flags: { listen }, env: { RAFTKV_SECRET: SECRET } });
     return [host, port];
@@ -250,7 +250,7 @@ Deno.test("addresses come with a name, an IPv6 address in brackets, or a port al
   assertEquals(read("0.0.0.0:65535"), ["0.0.0.0", 65_535]);
 });
 
-Deno.test("an address that other machines can reach needs a secret", () => {
+Deno.test("a non-loopback --listen address requires a cluster secret", () => {
   const exposed = ["0.0.0.0:1", "[::]:1", "10.0.0.1:1", "node.test:1", "127.0.0.1.test:1"];
   for (const listen of exposed) {
     assertRefused({ flags: { listen } }, "--listen");
@@ -275,7 +275,7 @@ Deno.test("settings that contradict each other are refused", () => {
   assertEquals(load({ flags: { cluster: "n1=http://a", data: ":memory:" } }).dataDirectory, null);
 });
 
-Deno.test("a node that joins knows no more than whom to ask, and where it is reached", () => {
+Deno.test("--join takes a list of URLs, needs a reachable own URL, and conflicts with --id, --cluster and in-memory data", () => {
   const join = "http://10.0.0.1:8001, http://10.0.0.2:8001";
   const config = load({ flags: { join, listen: "127.0.0.1:8004" } });
   assertEquals(config.join, ["http://10.0.0.1:8001", "http://10.0.0.2:8001"]);
@@ -293,7 +293,7 @@ Deno.test("a node that joins knows no more than whom to ask, and where it is rea
   assertEquals(`${load({ flags: { join, replaces: "n2" } }).replaces}`, "n2");
 });
 
-Deno.test("a file is a JSON object of known settings", () => {
+Deno.test("the config file must be a JSON object with known settings and valid value types", () => {
   assertEquals(load({ file: { heartbeatMs: 50 } }).timing.heartbeatMs, 50);
   for (const file of ["", "{", "[]", "null", '"x"', '{"heartbeat-ms":50}', '{"__proto__":{}}']) {
     assertRefused({ file }, "node.json");
@@ -303,7 +303,7 @@ Deno.test("a file is a JSON object of known settings", () => {
   }
 });
 
-Deno.test("a file may give lists as lists", () => {
+Deno.test("the config file accepts JSON arrays for list settings only", () => {
   const cluster = ["n1=http://10.0.0.1:8001", "n2=http://10.0.0.2:8001"];
   const env = { RAFTKV_SECRET: SECRET };
   const { members, corsOrigins } = load({
@@ -317,13 +317,13 @@ Deno.test("a file may give lists as lists", () => {
   assertRefused({ file: { cluster: [1] } }, 'node.json: "cluster"');
 });
 
-Deno.test("lease reads are off unless a drift of the clocks is given, less than the timeout", () => {
+Deno.test("lease reads are off unless --lease-drift-ms is set, which must be below the election timeout", () => {
   assertEquals("leaseDriftMs" in load({}).timing, false);
   assertEquals(load({ flags: { "lease-drift-ms": "100" } }).timing.leaseDriftMs, 100);
   assertRefused({ flags: { "lease-drift-ms": "1000" } }, "--lease-drift-ms");
 });
 
-Deno.test("this machine is known by each way to write it, and other machines by none", () => {
+Deno.test("every spelling of a loopback address is accepted without a secret, and other hosts are not", () => {
   const own = ["LocalHost", "localhost.", "127.1", "127.0.0.53", "[::1]", "[0:0::1]"];
   for (const host of [...own, "[::ffff:127.0.0.1]"]) {
     assertEquals(load({ flags: { listen: `${host}:8001` } }).secret, null, host);

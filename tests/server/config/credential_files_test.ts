@@ -14,7 +14,7 @@ Deno.test("certificates are not parsed again while their files are unchanged", a
 });
 
 for (const name of ["client.crt", "client.key", "ca.crt"]) {
-  Deno.test(`damage to ${name} alone is found at every read`, async () => {
+  Deno.test(`readServerCertificates throws on every call while ${name} is corrupt, despite its cache`, async () => {
     await using site = new InProcessCluster();
     const files = filesOf(site);
     const valid = readServerCertificates(files);

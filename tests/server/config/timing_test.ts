@@ -4,7 +4,7 @@ import { timingOf } from "../../../server/config/timing.ts";
 
 const configOf = (flags: Record<string, string>) => loadNodeConfig({ flags, env: {}, file: null });
 
-Deno.test("a node suspects its leader early only if nobody has set an election timeout", () => {
+Deno.test("early leader failure detection is enabled only if no election timeout is configured", () => {
   const usual = configOf({});
   const configs = [
     usual,
@@ -17,7 +17,7 @@ Deno.test("a node suspects its leader early only if nobody has set an election t
   assertEquals(suspicions, [500, 500, undefined, undefined, undefined]);
 });
 
-Deno.test("election timeouts that are set to their listed default change nothing", () => {
+Deno.test("setting the election timeouts to 'adaptive' gives the default configuration", () => {
   const flags = { "election-timeout-ms-min": "adaptive", "election-timeout-ms-max": "adaptive" };
   assertEquals(configOf(flags), configOf({}));
   const env = { RAFTKV_ELECTION_TIMEOUT_MS_MIN: "1500" };

@@ -18,7 +18,7 @@ function newWarnings(): DefaultWarnings {
   return new DefaultWarnings(new Wording(new Map()), null);
 }
 
-Deno.test("each trouble gets one warning until its episode ends", () => {
+Deno.test("DefaultWarnings warns once per problem, and again only after the problem has cleared and recurred", () => {
   const episodes: [trouble: NodeEvent, end: NodeEvent, text: RegExp][] = [
     [HIGH!, OK!, /^RaftKV: The store is nearly full, at 7 MiB .* 8 MiB: .* raise `quotaBytes`$/],
     [FULL!, OK!, /store is full/],
@@ -43,7 +43,7 @@ Deno.test("each trouble gets one warning until its episode ends", () => {
   }
 });
 
-Deno.test("a store that alternates between nearly full and full warns once of each", () => {
+Deno.test("a store that alternates between nearly full and full warns only once about each state", () => {
   const warned = (...events: NodeEvent[]) => {
     const warnings = newWarnings();
     return events.map((event) => warnings.of(event) !== null);
@@ -52,7 +52,7 @@ Deno.test("a store that alternates between nearly full and full warns once of ea
   assertEquals(warned(FULL!, HIGH!), [true, false]);
 });
 
-Deno.test("an internal error is repeated only after a quiet minute, and a flood is limited", () => {
+Deno.test("DefaultWarnings repeats an internal error only after a minute without it, and caps distinct errors", () => {
   const warnings = newWarnings();
   const warn = (text: string, nowMs: number) =>
     warnings.of({ kind: "internal_error", error: new Error(text) }, nowMs);
@@ -104,7 +104,7 @@ const FILLING = `
 `;
 
 Deno.test(
-  "[system] only a store in trouble and without onEvent prints a warning, once",
+  "[system] an embedded store prints one warning to stderr only if it has a problem and no onEvent listener",
   slow,
   async () => {
     using directory = new TemporaryDirectory();

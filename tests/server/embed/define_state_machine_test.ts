@@ -31,7 +31,7 @@ function entry(index: number, command: Transfer | Uint8Array): Entry {
   return { ...at, kind: "command", timeMs: 1, payload };
 }
 
-Deno.test("a command changes the state and has a result; one that throws changes nothing", () => {
+Deno.test("a custom state machine applies a command and returns its result, and a command that throws changes nothing", () => {
   const machine = bank.create();
   assertEquals(machine.apply(entry(1, { from: "a", to: "b", amount: 30 })), {
     kind: "applied",
@@ -43,7 +43,7 @@ Deno.test("a command changes the state and has a result; one that throws changes
   assertEquals([machine.query("a"), machine.query("b"), machine.query("c")], [70, 130, null]);
 });
 
-Deno.test("a result that JSON cannot express refuses the command, and ends no node", () => {
+Deno.test("a command whose result is not JSON-serializable is refused without throwing or changing the state", () => {
   const machine = defineStateMachine({
     initial: () => 0,
     apply: (count, by: number) => ({ state: count + by, result: BigInt(count) }),
@@ -54,7 +54,7 @@ Deno.test("a result that JSON cannot express refuses the command, and ends no no
   assertEquals([result.kind, machine.state], ["refused", 0]);
 });
 
-Deno.test("a snapshot is of its moment, and is all that a new node needs", () => {
+Deno.test("a custom state machine's snapshot ignores later commands and restores state, revision and hash", () => {
   const machine = bank.create();
   machine.apply(entry(1, { from: "a", to: "b", amount: 30 }));
   const { state, revision, stateHash } = machine;
@@ -71,7 +71,7 @@ Deno.test("a snapshot is of its moment, and is all that a new node needs", () =>
   assertThrows(() => damaged.finish(), DecodeError);
 });
 
-Deno.test("in the simulator, through crashes and cuts, no money is made or lost", () => {
+Deno.test("a bank state machine converges and conserves its total balance through simulated crashes and restarts", () => {
   const cluster = new Cluster({ seed: 7, size: 3, createMachine: () => bank.create() });
   for (let round = 0; round < 60; round++) {
     const node = cluster.nodes[Math.floor(cluster.random() * 3)]!;
@@ -94,7 +94,7 @@ Deno.test("in the simulator, through crashes and cuts, no money is made or lost"
   assertEquals(a + b, 200);
 });
 
-Deno.test("a machine of one's own is durable, and answers in the terms of its functions", async () => {
+Deno.test("RaftKV.openMachine persists a custom state machine and returns the results of its apply and query functions", async () => {
   const directory = await Deno.makeTempDir();
   {
     await using group = await RaftKV.openMachine(bank, { directory });
@@ -117,7 +117,7 @@ Deno.test("a machine of one's own is durable, and answers in the terms of its fu
 });
 
 Deno.test(
-  "three nodes keep a machine together, whoever is asked and whoever leads",
+  "a custom state machine replicated on three nodes serves calls at any node and survives losing one",
   heavy,
   async () => {
     const directory = await Deno.makeTempDir();
@@ -161,7 +161,7 @@ Deno.test(
   },
 );
 
-Deno.test("the verifier refuses a snapshot that the program cannot restore, and changes no state", () => {
+Deno.test("verifiedSlices rejects a snapshot that the custom restore function cannot read, without changing the state", () => {
   const machineOf = (state: string) =>
     defineStateMachine({
       initial: () => state,

@@ -8,7 +8,7 @@ import { Breaks, BUSY_MS_MAX } from "../../../server/flow/breaks.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 
-Deno.test("everyday calls build no request, and share no value with the store", async () => {
+Deno.test("embedded get and put bypass HTTP and copy values, so mutating a buffer does not affect the store", async () => {
   await using kv = await RaftKV.open(PATIENT);
   await using database = await RaftKV.openKv(PATIENT);
   const paths: string[] = [];
@@ -47,7 +47,7 @@ const CALLS: readonly ((kv: Kv) => Promise<unknown>)[] = [
   (kv) => kv.delete("a"),
 ];
 
-Deno.test("results, errors and logged requests are those of HTTP", async () => {
+Deno.test("direct embedded calls give the same results, errors and request logs as the same calls over HTTP", async () => {
   const run = async (way: "direct" | "HTTP") => {
     const seen: unknown[] = [];
     const onEvent = (event: NodeEvent) => {
@@ -78,7 +78,7 @@ Deno.test("results, errors and logged requests are those of HTTP", async () => {
   assertEquals(await run("direct"), await run("HTTP"));
 });
 
-Deno.test("a program has only the rights of its token, until that is revoked", async () => {
+Deno.test("an embedded client is limited to its token's permissions and fails once the token is revoked", async () => {
   const rootToken = "r".repeat(40);
   let token = "none yet";
   await using kv = await RaftKV.open({ ...PATIENT, rootToken, token: () => token });
@@ -92,7 +92,7 @@ Deno.test("a program has only the rights of its token, until that is revoked", a
   assertEquals((await assertRejects(() => kv.get("a"), KvError)).code, "unauthenticated");
 });
 
-Deno.test("a loop of calls that need no I/O lets the node's port serve", async () => {
+Deno.test("a busy loop of embedded reads does not starve requests on the node's port", async () => {
   await using kv = await RaftKV.open({ ...PATIENT, listen: "127.0.0.1:0" });
   await using other = connect({ ...PATIENT, endpoints: [kv.node.url] });
   const writing = other.put("a", 1);
@@ -100,7 +100,7 @@ Deno.test("a loop of calls that need no I/O lets the node's port serve", async (
   assertEquals((await writing).version, 1);
 });
 
-Deno.test("only a program that keeps the thread takes a break", async () => {
+Deno.test("Breaks pauses a caller only if it has stayed busy without yielding to the event loop", async () => {
   let nowMs = 0;
   const later: (() => void)[] = [];
   const queue = (callback: () => void) => void later.push(callback);

@@ -5,7 +5,7 @@ import { KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
-Deno.test("requests and watches fail with the cause once the directory is deleted", async () => {
+Deno.test("after the data directory is removed, requests and watches fail with the reason why the node stopped", async () => {
   using temporary = new TemporaryDirectory();
   const directory = `${temporary.path}/data`;
   await using kv = await RaftKV.open({ directory, timeoutMs: 60_000, snapshotLogBytesMin: 1 });
@@ -24,7 +24,7 @@ Deno.test("requests and watches fail with the cause once the directory is delete
   await watching;
 });
 
-Deno.test("requests and queue listeners of a database fail once its node is closed", async () => {
+Deno.test("reads and queue listeners of RaftKV.openKv fail once its node is closed", async () => {
   await using kv = await RaftKV.openKv({ timeoutMs: 60_000 });
   await kv.set(["name"], "kept");
   const listening = assertRejects(() => kv.listenQueue(() => {}), KvError, "The node is closed");

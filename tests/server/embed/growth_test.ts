@@ -20,7 +20,7 @@ async function printedOptions(ports: readonly number[]): Promise<OpenOptions[]> 
 }
 
 Deno.test(
-  "a store that ran without a port grows to three nodes, and loses nothing",
+  "an embedded store without a port grows to three nodes as the guide describes, and keeps its data",
   heavy,
   async () => {
     using root = new TemporaryDirectory();

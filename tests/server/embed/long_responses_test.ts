@@ -34,7 +34,7 @@ async function countInSlices(entries: AsyncIterable<unknown>): Promise<[all: num
 
 // The batches of the second size take the Hono app, and those of the third come from it in pieces.
 for (const valueBytes of [100, 1_000, 4_000]) {
-  Deno.test(`a Deno KV list of ${valueBytes}-byte values arrives outside a slice`, async () => {
+  Deno.test(`an embedded Deno KV list of ${valueBytes}-byte values yields its entries outside the scheduler's time slices`, async () => {
     await using kv = await RaftKV.openKv(PATIENT);
     for (let batch = 0; batch < 3; batch++) {
       const write = kv.atomic();
@@ -45,7 +45,7 @@ for (const valueBytes of [100, 1_000, 4_000]) {
   });
 }
 
-Deno.test("a busy loop over long responses lets the node's port serve after few of them", async () => {
+Deno.test("a busy loop of large embedded reads lets a request on the node's port through within 30 reads", async () => {
   await using kv = await RaftKV.open({ ...PATIENT, listen: "127.0.0.1:0" });
   await using other = connect({ ...PATIENT, endpoints: [kv.node.url] });
   await kv.put("long", "x".repeat(5_000));

@@ -57,7 +57,7 @@ class Places extends AsyncDisposableStack {
 const PATIENT = { "election-timeout-ms-min": 20_000, "election-timeout-ms-max": 25_000 };
 
 Deno.test(
-  "[system] a member of a program's own machine heals after the others have restarted",
+  "[system] with heal on, a wiped member of a custom state machine rejoins as a voter after a full cluster restart",
   slow,
   async () => {
     await using places = new Places();
@@ -79,7 +79,7 @@ Deno.test(
   },
 );
 
-Deno.test("empty nodes found no store beside a program that ran alone, which serves on", async () => {
+Deno.test("empty nodes refuse to bootstrap a cluster with a formerly standalone node, which keeps serving its data", async () => {
   await using places = new Places();
   await places.runAlone();
   const first = places.use(await RaftKV.open(places.optionsOf(0)));
@@ -91,7 +91,7 @@ Deno.test("empty nodes found no store beside a program that ran alone, which ser
   assertEquals((await first.get("name"))?.value, "kept");
 });
 
-Deno.test("the error of a node that ends names options, also without a listener", async () => {
+Deno.test("node.finished rejects with advice that names embedding options, even without an onEvent listener", async () => {
   await using places = new Places();
   await places.runAlone();
   places.use(await RaftKV.open(places.optionsOf(0)));
@@ -100,7 +100,7 @@ Deno.test("the error of a node that ends names options, also without a listener"
   await assertRejects(() => empty.node.finished, Error, "`join` in place of `id` and `members`");
 });
 
-Deno.test("empty nodes that heal are refused beside a program that ran alone", async () => {
+Deno.test("empty nodes with heal on get JoinRefusedError from a formerly standalone node, which keeps its data", async () => {
   await using places = new Places();
   await places.runAlone();
   const first = places.use(await RaftKV.open(places.optionsOf(0)));
@@ -112,7 +112,7 @@ Deno.test("empty nodes that heal are refused beside a program that ran alone", a
 });
 
 Deno.test(
-  "[system] empty nodes found no store while the member with the data refuses to start",
+  "[system] empty nodes refuse to bootstrap a cluster while the member that has data fails to start under a new id",
   slow,
   async () => {
     await using places = new Places();

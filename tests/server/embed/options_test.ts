@@ -83,11 +83,11 @@ function refusalOf(options: object): string {
   return message;
 }
 
-Deno.test("each setting has a typed option, and each such option a setting", () => {
+Deno.test("node settings and typed OpenOptions fields correspond one to one", () => {
   assertEquals(Object.keys(SAMPLES).toSorted(), SETTINGS.map(optionOf).toSorted());
 });
 
-Deno.test("an option means what its flag means, also in settings and in either spelling", () => {
+Deno.test("each option gives the same config as its flag, whether passed directly or in settings in kebab or camel case", () => {
   const base = {
     data: "/srv/base",
     "backup-dir": "/srv/backups",
@@ -119,7 +119,7 @@ Deno.test("an option means what its flag means, also in settings and in either s
   }
 });
 
-Deno.test("the secret is an option, a setting or a file", () => {
+Deno.test("the cluster secret can be given as secret, settings.secret or secretFile", () => {
   using directory = new TemporaryDirectory();
   const secretFile = `${directory.path}/secret`;
   Deno.writeTextFileSync(secretFile, SECRET);
@@ -128,24 +128,28 @@ Deno.test("the secret is an option, a setting or a file", () => {
   }
 });
 
-Deno.test("a root token closes the store to others, as a value or in a file", heavy, async () => {
-  using directory = new TemporaryDirectory();
-  const rootTokenFile = `${directory.path}/token`;
-  Deno.writeTextFileSync(rootTokenFile, TOKEN);
-  for (const options of [{ rootToken: TOKEN }, { settings: { rootTokenFile }, token: TOKEN }]) {
-    await using kv = await RaftKV.open({ ...options, listen: "127.0.0.1:0", timeoutMs: 60_000 });
-    await kv.put("name", "own");
-    await using stranger = connect({ endpoints: [kv.node.url], timeoutMs: 60_000 });
-    assertEquals(
-      (await assertRejects(() => stranger.get("name"), KvError)).code,
-      "unauthenticated",
-    );
-    await using root = connect({ endpoints: [kv.node.url], token: TOKEN, timeoutMs: 60_000 });
-    assertEquals((await root.get("name"))?.value, "own");
-  }
-});
+Deno.test(
+  "rootToken or rootTokenFile makes the embedded node reject clients without the token",
+  heavy,
+  async () => {
+    using directory = new TemporaryDirectory();
+    const rootTokenFile = `${directory.path}/token`;
+    Deno.writeTextFileSync(rootTokenFile, TOKEN);
+    for (const options of [{ rootToken: TOKEN }, { settings: { rootTokenFile }, token: TOKEN }]) {
+      await using kv = await RaftKV.open({ ...options, listen: "127.0.0.1:0", timeoutMs: 60_000 });
+      await kv.put("name", "own");
+      await using stranger = connect({ endpoints: [kv.node.url], timeoutMs: 60_000 });
+      assertEquals(
+        (await assertRejects(() => stranger.get("name"), KvError)).code,
+        "unauthenticated",
+      );
+      await using root = connect({ endpoints: [kv.node.url], token: TOKEN, timeoutMs: 60_000 });
+      assertEquals((await root.get("name"))?.value, "own");
+    }
+  },
+);
 
-Deno.test("false and an empty list of origins are the defaults", () => {
+Deno.test("heal: false and an empty corsOrigin list give the default configuration", () => {
   assertEquals(readOptions({ heal: false, corsOrigin: [] }).config, readOptions({}).config);
 });
 
@@ -154,7 +158,7 @@ Deno.test("settings.data is the directory, and settings.listen opens a port", ()
   assertEquals([config.dataDirectory, opensPort], ["kept", true]);
 });
 
-Deno.test("a path in place of the options or the settings is refused", async () => {
+Deno.test("RaftKV.open, openKv and openMachine throw a TypeError for a path instead of an options object", async () => {
   const machine = defineStateMachine({
     initial: () => 0,
     apply: (state) => ({ state, result: null }),
@@ -169,7 +173,7 @@ Deno.test("a path in place of the options or the settings is refused", async () 
   }
 });
 
-Deno.test("a refusal names what the program wrote, and shows no secret", () => {
+Deno.test("a ConfigError names the option as the caller spelled it and does not reveal secrets", () => {
   const members = { n1: "http://a.test", n2: "http://b.test" };
   const undefinedReason =
     "It is undefined: Give a value, or leave the option out to run without it";
@@ -225,7 +229,7 @@ Deno.test("a refusal names what the program wrote, and shows no secret", () => {
   for (const [options, message] of refusals) assertEquals(refusalOf(options), message);
 });
 
-Deno.test("a misspelt protection is refused", async () => {
+Deno.test("RaftKV.open rejects misspelled root token and TLS options instead of ignoring them", async () => {
   for (const name of ["roottoken", "root_token", "tls", "tlsCertificate"]) {
     await assertRejects(
       () => RaftKV.open({ [name]: "x" }),
@@ -235,7 +239,7 @@ Deno.test("a misspelt protection is refused", async () => {
   }
 });
 
-Deno.test("an unknown name gets a warning with the nearest option", () => {
+Deno.test("an unknown option prints a warning that suggests the closest valid option", () => {
   const ignored = "RaftKV ignores the unknown option";
   assertEquals(warningsOf({ colour: 1, settings: { "root-token-flie": "f" } }), [
     `${ignored} \`colour\``,

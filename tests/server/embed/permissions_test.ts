@@ -21,13 +21,21 @@ async function errorsWith(flags: readonly string[]): Promise<string> {
   return (await run(Deno.execPath(), args, { cwd: directory.path, stdin: PROGRAM })).stderr;
 }
 
-Deno.test("[system] the permissions in the guide are enough", slow, async () => {
-  const guide = await Deno.readTextFile(new URL("docs/guides/embedding.md", ROOT));
-  const command = guide.split("\n").find((line) => line.startsWith("deno run --allow"))!;
-  assertEquals(await errorsWith(command.match(/--allow[^ ']+/g)!), "");
-});
+Deno.test(
+  "[system] an embedded store runs with the Deno permissions listed in the embedding guide",
+  slow,
+  async () => {
+    const guide = await Deno.readTextFile(new URL("docs/guides/embedding.md", ROOT));
+    const command = guide.split("\n").find((line) => line.startsWith("deno run --allow"))!;
+    assertEquals(await errorsWith(command.match(/--allow[^ ']+/g)!), "");
+  },
+);
 
-Deno.test("[system] the error names the missing permission and its path", slow, async () => {
-  const errors = await errorsWith(["--allow-env", "--allow-read=data", "--allow-write=data"]);
-  assertStringIncludes(errors, 'the permission: Requires read access to "."');
-});
+Deno.test(
+  "[system] RaftKV.open without a required Deno permission names the permission and the path in its error",
+  slow,
+  async () => {
+    const errors = await errorsWith(["--allow-env", "--allow-read=data", "--allow-write=data"]);
+    assertStringIncludes(errors, 'the permission: Requires read access to "."');
+  },
+);

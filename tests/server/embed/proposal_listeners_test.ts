@@ -8,7 +8,7 @@ const commandOf = (session: number, sequence: number): Command => ({
   once: { session, sequence },
 });
 
-Deno.test("a proposal calls only the listener of its own session and sequence, and only once", () => {
+Deno.test("ProposalListeners calls only the listener registered for a command's session and sequence, and only once", () => {
   const listeners = new ProposalListeners();
   const called: string[] = [];
   const [, remove] = ["7/1", "7/2"].map((key) => listeners.add(key, () => called.push(key)));

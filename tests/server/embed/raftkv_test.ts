@@ -5,7 +5,7 @@ import { ConfigError, DirectoryInUseError } from "@raftkv/server";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
-Deno.test("what was written is there when the directory is opened again", async () => {
+Deno.test("RaftKV.open keeps written data when the same directory is reopened", async () => {
   const directory = await Deno.makeTempDir();
   {
     await using kv = await RaftKV.open({ directory });
@@ -19,14 +19,14 @@ Deno.test("what was written is there when the directory is opened again", async 
   await Deno.remove(directory, { recursive: true });
 });
 
-Deno.test("a node with an address serves others as well", async () => {
+Deno.test("an embedded node with the listen option also serves remote clients", async () => {
   await using kv = await RaftKV.open({ listen: "127.0.0.1:0" });
   await using other = connect({ endpoints: [kv.node.url] });
   await other.put("from", "elsewhere");
   assertEquals((await kv.get("from"))?.value, "elsewhere");
 });
 
-Deno.test("a client tells two stores apart as soon as they are open, also after a restart", async () => {
+Deno.test("a client with endpoints of two just-opened stores fails with different_clusters, also after a restart", async () => {
   using files = new TemporaryDirectory();
   for (let start = 0; start < 2; start++) {
     await using stack = new AsyncDisposableStack();
@@ -52,7 +52,7 @@ Deno.test("a client tells two stores apart as soon as they are open, also after 
   }
 });
 
-Deno.test("three nodes in one process are a cluster, which outlives the one that leads", async () => {
+Deno.test("three embedded nodes in one process form a cluster that survives closing the leader", async () => {
   const directory = await Deno.makeTempDir();
   using ports = new Ports();
   const addresses = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
@@ -78,12 +78,12 @@ Deno.test("three nodes in one process are a cluster, which outlives the one that
   await Deno.remove(directory, { recursive: true });
 });
 
-Deno.test("options that make no sense are refused by their names", async () => {
+Deno.test("RaftKV.open rejects invalid options with a ConfigError that names the option", async () => {
   await assertRejects(() => RaftKV.open({ id: "not an id" }), ConfigError, "id: Expected");
   await assertRejects(() => RaftKV.open({ listen: "0.0.0.0:0" }), ConfigError, "secret");
 });
 
-Deno.test("databases of one process share a directory until the last is closed", async () => {
+Deno.test("RaftKV.openKv calls in one process share a directory's store until the last handle is closed", async () => {
   using temporary = new TemporaryDirectory();
   const options = { directory: temporary.path, timeoutMs: 60_000 };
   const [first, second] = await Promise.all([RaftKV.openKv(options), RaftKV.openKv(options)]);

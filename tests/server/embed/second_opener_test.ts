@@ -13,7 +13,7 @@ import { LINUX, needs, slow } from "../../support/needs.ts";
 
 const ANCHOR = "docs/guides/embedding.md#one-owner-for-each-directory";
 
-Deno.test("DirectoryInUseError tells each kind of embedded opener what to do, once", async () => {
+Deno.test("DirectoryInUseError from open, openKv and openMachine gives fitting advice and links to the guide once", async () => {
   using temporary = new TemporaryDirectory();
   const options = { directory: temporary.path };
   await using _ = await RaftKV.open(options);

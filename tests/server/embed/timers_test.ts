@@ -4,7 +4,9 @@ import { assertEquals } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
 import { systemHost } from "../../../server/host/system_host.ts";
 
-Deno.test("a node that closes during a rest leaves no timer", { sanitizeOps: true }, async () => {
+Deno.test("closing an embedded node while its scheduler is throttled leaks no timer", {
+  sanitizeOps: true,
+}, async () => {
   await using kv = await RaftKV.open({ timeoutMs: 60_000 });
   assertEquals((await kv.put("a", 1)).version, 1);
   await systemHost.scheduler.pause();

@@ -9,7 +9,7 @@ import { Wording } from "../../../server/embed/wording.ts";
 import { explainFence } from "../../../server/membership/stop_errors.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
-Deno.test("advice to a node without a place names options, and keeps the command that recovers", () => {
+Deno.test("a fenced embedded node's advice names options instead of flags, but keeps the raftkv recover command", () => {
   const self = { id: "n1" as NodeId, url: "http://a.test:1" };
   const [lost = "", ...others] =
     (["other_directory", "restored", "other_cluster", "removed"] as const)
@@ -21,7 +21,7 @@ Deno.test("advice to a node without a place names options, and keeps the command
   assertStringIncludes(others.join(), "with `heal: true`, an empty directory");
 });
 
-Deno.test("an error of the start names the option in its message, source and stack", async () => {
+Deno.test("a startup error of RaftKV.open names the option in its message, source and stack", async () => {
   using directory = new TemporaryDirectory();
   const open = () => RaftKV.open({ settings: { rootTokenFile: `${directory.path}/missing` } });
   const error = await assertRejects(open, ConfigError, "settings.rootTokenFile: Cannot read");
@@ -31,7 +31,7 @@ Deno.test("an error of the start names the option in its message, source and sta
   await assertRejects(() => RaftKV.open(portless), TypeError, "Give `listen`");
 });
 
-Deno.test("a failed request of the program names the option", async () => {
+Deno.test("an embedded quota_exceeded error names the quotaBytes option instead of the flag", async () => {
   await using kv = await RaftKV.open({ quotaBytes: "1MiB", timeoutMs: 60_000 });
   const fill = async () => {
     for (let at = 0; at < 10; at++) await kv.put(`${at}`, "x".repeat(500_000));

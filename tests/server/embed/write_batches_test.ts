@@ -117,17 +117,25 @@ async function compareWithDeno(store: Store): Promise<void> {
   );
 }
 
-Deno.test("concurrent writes on RaftKV.openKv end as on Deno's own database", heavy, async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  await compareWithDeno(denoKvStore(kv));
-});
+Deno.test(
+  "concurrent writes through RaftKV.openKv have the same results and final state as on Deno.openKv",
+  heavy,
+  async () => {
+    await using kv = await RaftKV.openKv(PATIENT);
+    await compareWithDeno(denoKvStore(kv));
+  },
+);
 
-Deno.test("concurrent writes on RaftKV.open end as on Deno's own database", heavy, async () => {
-  await using kv = await RaftKV.open(PATIENT);
-  await compareWithDeno(nativeStore(kv));
-});
+Deno.test(
+  "concurrent writes through RaftKV.open have the same results and final state as on Deno.openKv",
+  heavy,
+  async () => {
+    await using kv = await RaftKV.open(PATIENT);
+    await compareWithDeno(nativeStore(kv));
+  },
+);
 
-Deno.test("a burst beyond the client's 64 slots keeps its order", async () => {
+Deno.test("200 concurrent writes to one key commit in call order, beyond the client's limit of 64 in flight", async () => {
   await using kv = await RaftKV.openKv(PATIENT);
   const sizeOf = (at: number) => at % 50 === 0 ? 40_000 : 10;
   const results = await Promise.all(
@@ -137,7 +145,7 @@ Deno.test("a burst beyond the client's 64 slots keeps its order", async () => {
   assertEquals(versionstamps, versionstamps.toSorted());
 });
 
-Deno.test("a burst keeps its order, and ends, if the session goes stale in its middle", async () => {
+Deno.test("concurrent writes all complete in call order if the client's session goes stale partway through", async () => {
   await using store = await RaftKV.open(PATIENT);
   let skippedMs = 0;
   await using kv = connect({
@@ -155,7 +163,7 @@ Deno.test("a burst keeps its order, and ends, if the session goes stale in its m
   assertEquals(revisions, revisions.toSorted((a, b) => a - b));
 });
 
-Deno.test("a small write that is aborted while it waits for its turn is never sent", async () => {
+Deno.test("a queued small write that is aborted before its turn is never sent to the node", async () => {
   await using kv = await RaftKV.open(PATIENT);
   await kv.put("key", "first");
   const api = Reflect.get(kv.node, "api") as { sendDirect(request: unknown): Promise<unknown> };

@@ -76,7 +76,7 @@ const txnOf = (parts: Record<string, readonly Part[]>): OperationRequest => ({
   ),
 });
 
-Deno.test("a write waits until an earlier one of its key is proposed, but not for its commit", async () => {
+Deno.test("a write waits until an earlier write to the same key is proposed, not until it is committed", async () => {
   const handle = new FakeHandle();
   for (const name of ["first", "second", "third"]) void handle.start(name, putOf("a"));
   void handle.start("unrelated", putOf("b"));
@@ -87,7 +87,7 @@ Deno.test("a write waits until an earlier one of its key is proposed, but not fo
   assertEquals((await handle.sent()).at(-1), "third");
 });
 
-Deno.test("small writes go one after another, and an aborted one lets none overtake", async () => {
+Deno.test("small writes to a key are sent in order, and aborting one does not let later writes overtake", async () => {
   const handle = new FakeHandle();
   const caller = new AbortController();
   void handle.start("first", putOf("a"), SMALL);
@@ -103,7 +103,7 @@ Deno.test("small writes go one after another, and an aborted one lets none overt
   assertEquals(await handle.sent(), ["first", "small", "large"]);
 });
 
-Deno.test("a large, costly or delayed write holds up only the small writes that overlap it", async () => {
+Deno.test("a large, range or delayed write blocks only the small writes whose keys overlap it", async () => {
   const slowWrites = [
     [putOf("a"), {}],
     [deleteOf({ prefix: "a" }), SMALL],
@@ -120,7 +120,7 @@ Deno.test("a large, costly or delayed write holds up only the small writes that 
   }
 });
 
-Deno.test("two writes wait for each other exactly if their keys or ranges overlap", async () => {
+Deno.test("a write waits for an earlier write if and only if their keys or ranges overlap", async () => {
   const nested = { json: { txn: txnOf({ failure: [remove("a")] }).fields } };
   const cases: readonly (readonly [OperationRequest, OperationRequest, boolean])[] = [
     [putOf("a/1"), deleteOf({ prefix: "a/" }), true],
@@ -150,7 +150,7 @@ Deno.test("two writes wait for each other exactly if their keys or ranges overla
   }
 });
 
-Deno.test("a write that the node refuses lets the next one go", async () => {
+Deno.test("a write that the node rejects unblocks the next write to the same key", async () => {
   const handle = new FakeHandle();
   const refused = handle.start("refused", putOf("a"));
   void handle.start("next", putOf("a"));
@@ -160,7 +160,7 @@ Deno.test("a write that the node refuses lets the next one go", async () => {
   assertEquals([...handle.listeners.keys()], ["next"]);
 });
 
-Deno.test("a write that fails while it waits blocks no other, and lets none overtake", async () => {
+Deno.test("a write that times out or is aborted while queued unblocks later writes without reordering them", async () => {
   for (
     const middle of [txnOf({ success: [put("a", 1), put("b", 1)] }), deleteOf({ prefix: "a" })]
   ) {
@@ -181,7 +181,7 @@ Deno.test("a write that fails while it waits blocks no other, and lets none over
   }
 });
 
-Deno.test("beyond the limit of pending ranges, a range waits for all earlier writes", async () => {
+Deno.test("with RANGES_MAX range deletes pending, a further one waits for all earlier writes", async () => {
   const handle = new FakeHandle();
   const names = Array.from({ length: RANGES_MAX }, (_, at) => `${at}/`);
   for (const prefix of [...names, "excess/"]) void handle.start(prefix, deleteOf({ prefix }));

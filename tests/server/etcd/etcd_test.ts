@@ -33,7 +33,7 @@ function comparable(step: Step, answer: Answer): Answer {
 }
 
 Deno.test(
-  `[system] etcd and RaftKV give the same answers to ${steps} random requests (seed ${seed})`,
+  `[system] RaftKV's native API and real etcd give equivalent responses to ${steps} random requests (seed ${seed})`,
   needs(ETCD),
   async () => {
     await using etcdCluster = await EtcdCluster.start({ program: ETCD, size: 1 });

@@ -20,7 +20,7 @@ const CALL = {
   signal: new AbortController().signal,
 };
 
-Deno.test("a long range is a paged list of its revision, alone and in a transaction", async () => {
+Deno.test("a large Range result, alone or in a Txn, is a lazy PagedList unaffected by later writes and compaction", async () => {
   const [machine, log] = [new KvStateMachine(), new Log()];
   log.apply(machine, { kind: "set_version", version: STATE_VERSIONS.etcd });
   const putAll = (value: string) => {

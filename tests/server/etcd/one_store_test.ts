@@ -34,7 +34,7 @@ async function recordsOf(node: RunningNode, revision = 0) {
   return shortened(kvs) as NonNullable<typeof kvs>;
 }
 
-Deno.test("both APIs read each other's keys, history and leases", async () => {
+Deno.test("the etcd API and the native API share keys, history and leases", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const kv = site.connect(node);
@@ -63,26 +63,30 @@ Deno.test("both APIs read each other's keys, history and leases", async () => {
   assertEquals(await kv.get("session"), null);
 });
 
-Deno.test("the watches of each API get the writes of the other", heavy, async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ data: ":memory:" });
-  const kv = site.connect(node);
-  using etcd = new Gateway(node.url);
-  using watch = etcd.stream("watch", { create_request: { key: "native" } });
-  await watch.next();
-  await kv.put("native", "one");
-  assertEquals((await watch.next())?.events?.[0]?.kv.value, "one");
+Deno.test(
+  "etcd watches receive native writes, and native watches receive etcd writes",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const node = await site.start({ data: ":memory:" });
+    const kv = site.connect(node);
+    using etcd = new Gateway(node.url);
+    using watch = etcd.stream("watch", { create_request: { key: "native" } });
+    await watch.next();
+    await kv.put("native", "one");
+    assertEquals((await watch.next())?.events?.[0]?.kv.value, "one");
 
-  for (const pair of LARGE) await etcd.call("put", pair);
-  await etcd.call("deleteRange", ALL_KEYS);
-  const seen = [];
-  for await (const event of kv.watch({ prefix: "", revision: 3, prevKv: true })) {
-    if (event.type === "put") seen.push(event.entry.bytes.length);
-    if (event.type === "delete") seen.push(event.key.length);
-    if (seen.length === 7) break;
-  }
-  assertEquals(seen, [8, 1_500_000, 1_500_000, 16_384, 11, 10, 6]);
-});
+    for (const pair of LARGE) await etcd.call("put", pair);
+    await etcd.call("deleteRange", ALL_KEYS);
+    const seen = [];
+    for await (const event of kv.watch({ prefix: "", revision: 3, prevKv: true })) {
+      if (event.type === "put") seen.push(event.entry.bytes.length);
+      if (event.type === "delete") seen.push(event.key.length);
+      if (seen.length === 7) break;
+    }
+    assertEquals(seen, [8, 1_500_000, 1_500_000, 16_384, 11, 10, 6]);
+  },
+);
 
 Deno.test("a role limits etcd's clients to its prefixes", async () => {
   await using site = new InProcessCluster();
@@ -103,7 +107,7 @@ Deno.test("a role limits etcd's clients to its prefixes", async () => {
   assertEquals((await etcd.call("put", { key: "own/a" })).code, 16);
 });
 
-Deno.test("a full quota refuses both APIs, and is etcd's alarm until keys are deleted", async () => {
+Deno.test("a full quota rejects etcd and native writes, and raises the NOSPACE alarm until space is freed", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ "data": ":memory:", "quota-bytes": `${2 ** 20}` });
   using etcd = new Gateway(node.url);
@@ -122,7 +126,7 @@ Deno.test("a full quota refuses both APIs, and is etcd's alarm until keys are de
 });
 
 Deno.test(
-  "etcd's larger keys, values and deletions pass restart, snapshot, backup and export",
+  "etcd keys, values and deletions above the native limits survive restart, snapshot, backup and export",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -162,7 +166,7 @@ Deno.test(
   },
 );
 
-Deno.test("each native reader shows keys that are too long for it, or not UTF-8", async () => {
+Deno.test("native list, search, diff, audit and watch calls handle etcd keys that are oversized or not UTF-8", async () => {
   await using site = new InProcessCluster();
   const node = await site.start(site.closed);
   const kv = site.connect(node, { token: site.root }) as Client;

@@ -36,7 +36,7 @@ async function startCluster() {
 }
 
 Deno.test(
-  "only a serializable read is answered from the state of a node that is cut off",
+  "a partitioned follower serves only serializable reads from local state; other reads wait for the leader",
   heavy,
   async () => {
     await using cluster = await startCluster();
@@ -58,7 +58,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a node that is cut off grants no lock whose lease has ended elsewhere",
+  "a partitioned follower does not grant a lock whose lease was revoked on the majority side",
   heavy,
   async () => {
     await using cluster = await startCluster();
@@ -83,7 +83,7 @@ Deno.test(
 
 for (const method of ["lock", "campaign"] as const) {
   Deno.test(
-    `an abandoned ${method} leaves the key with which a later call has won at another node`,
+    `canceling a ${method} call on a partitioned node keeps the key that a retry has won through another node`,
     heavy,
     async () => {
       await using cluster = await startCluster();
@@ -106,7 +106,7 @@ for (const method of ["lock", "campaign"] as const) {
   );
 }
 
-Deno.test("a holder that asks another node again, and gives up there, keeps its lock", async () => {
+Deno.test("canceling a repeated Lock call at another node does not release the lock that the lease already holds", async () => {
   await using cluster = await startCluster();
   const { links, cutOff, other } = cluster;
   const lease = await cluster.grant();
@@ -123,7 +123,7 @@ Deno.test("a holder that asks another node again, and gives up there, keeps its 
 });
 
 Deno.test(
-  "a later call that gives up while it waits takes the shared key out of the queue",
+  "canceling two waiting Lock calls with the same lease removes their shared key from the queue",
   heavy,
   async () => {
     await using cluster = await startCluster();

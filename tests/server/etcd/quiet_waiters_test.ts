@@ -41,7 +41,7 @@ async function progressTo(stream: ClientCall<"watch">, revision: number) {
 }
 
 for (const setting of [UNASKED, { "cluster-version-max": 7 }]) {
-  Deno.test(`with ${Object.keys(setting)}, a quiet watch learns a revision to resume at`, async () => {
+  Deno.test(`with ${Object.keys(setting)}, an idle watch gets progress notifications with a revision it can resume from`, async () => {
     await using store = await startStore({ ...setting, "history-revisions-max": 100 });
     const quiet = await store.watch({ key: "quiet" });
     const asking = await store.watch({ key: "quiet", progressNotify: true });
@@ -58,7 +58,7 @@ for (const setting of [UNASKED, { "cluster-version-max": 7 }]) {
   });
 }
 
-Deno.test("a quiet watch gets only its events, and resumes after an automatic compaction", async () => {
+Deno.test("by default an idle watch gets no progress notifications, and can resume after an automatic compaction", async () => {
   await using store = await startStore({ "history-revisions-max": 100 });
   const revision = await store.write(1, { key: "quiet" });
   const quiet = await store.watch({ key: "quiet" });
@@ -75,7 +75,7 @@ Deno.test("a quiet watch gets only its events, and resumes after an automatic co
   assertEquals((await early.next())!.canceled, true);
 });
 
-Deno.test("a watch of a negative revision is refused, as by etcd from 3.5.24 on", async () => {
+Deno.test("a watch with a negative start revision is canceled as compacted, as in etcd 3.5.24 and later", async () => {
   await using store = await startStore({});
   const stream = store.grpc.open("watch");
   const { watchId, created, canceled, cancelReason } =
@@ -86,14 +86,14 @@ Deno.test("a watch of a negative revision is refused, as by etcd from 3.5.24 on"
   );
 });
 
-Deno.test("a quiet watch gets progress when large values use up the history", async () => {
+Deno.test("with etcd-unasked-progress, an idle watch gets progress when large values fill the history's byte limit", async () => {
   await using store = await startStore({ ...UNASKED, "history-bytes-max": 2 ** 20 });
   const quiet = await store.watch({ key: "quiet" });
   await store.write(8, { value: "v".repeat(100_000) });
   await progressTo(quiet, 2);
 });
 
-Deno.test("a watch gets no progress that it does not need, also after a compaction by a client", async () => {
+Deno.test("with etcd-unasked-progress, a recently created watch gets no progress, even after an explicit compaction", async () => {
   await using store = await startStore({ ...UNASKED, "history-revisions-max": 400 });
   const old = await store.watch({ key: "old" });
   await store.write(90);
@@ -123,7 +123,7 @@ async function fakeElections() {
   return { service, propose, methods, call };
 }
 
-Deno.test("an observer outlives a time without a leader", async () => {
+Deno.test("an election Observe stream survives a temporary no_leader error", async () => {
   const { service, propose, methods, call } = await fakeElections();
   const observer = methods.observe({ name: Uint8Array.of(101) }, call)[Symbol.asyncIterator]();
   const first = observer.next();
@@ -144,7 +144,7 @@ Deno.test("an observer outlives a time without a leader", async () => {
   await observer.return!();
 });
 
-Deno.test("a denied lock or campaign without a lease grants none", async () => {
+Deno.test("a Lock or Campaign call without a lease that is denied permission does not grant a lease", async () => {
   const { service, methods, call } = await fakeElections();
   Object.defineProperty(service.guard, "isEnforced", { value: true });
   service.guard.check = (_, needed) =>

@@ -27,7 +27,7 @@ function renewWith(doubts: number): Promise<unknown[]> {
   return Array.fromAsync(responses, ({ ttl }) => ttl);
 }
 
-Deno.test("a renewal in doubt is proposed again, but not for ever", async () => {
+Deno.test("LeaseKeepAlive retries a renewal after leadership_lost, but only a limited number of times", async () => {
   assertEquals(await renewWith(2), [5, 5]);
   await assertRejects(() => renewWith(Infinity), ApiError);
 });

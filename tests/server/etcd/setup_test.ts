@@ -19,7 +19,7 @@ const TOO_MANY = "etcdserver: too many operations in txn request";
 const TOO_LARGE = "etcdserver: request is too large";
 const RAISED = { "etcd-txn-ops-max": "1024", "etcd-request-bytes-max": "4000000" };
 
-Deno.test("the limits of operations and bytes are etcd's, until settings raise them", async () => {
+Deno.test("transaction operation and byte limits default to etcd's, and --etcd-* settings raise them", async () => {
   await using site = new InProcessCluster();
   for (const [id, settings] of [["usual", {}], ["raised", RAISED]] as const) {
     using etcd = new Gateway((await site.start({ id, data: ":memory:", ...settings })).url);
@@ -33,7 +33,7 @@ Deno.test("the limits of operations and bytes are etcd's, until settings raise t
 });
 
 Deno.test(
-  "[system] the largest transaction reaches all members, and a larger entry is refused",
+  "[system] with raised limits, every member accepts the largest transaction and rejects a larger one",
   slow,
   async () => {
     await using site = new InProcessCluster();
@@ -57,7 +57,7 @@ async function post(url: string, body = "{}", headers = {}) {
   return { status: response.status, text: await response.text() };
 }
 
-Deno.test("a body beyond the gateway's limit gets an error of etcd's form with that limit", async () => {
+Deno.test("a gateway body above the size limit gets an etcd-style error that states the limit", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const init = { method: "POST", body: " ".repeat(3_145_729) };
@@ -67,7 +67,7 @@ Deno.test("a body beyond the gateway's limit gets an error of etcd's form with t
   }
 });
 
-Deno.test("the members need a token unless a setting opens them, which the refusal names", async () => {
+Deno.test("MemberList requires a token unless --etcd-open-member-list is on, and the error names that flag", async () => {
   await using site = new InProcessCluster();
   const closed = await site.start({ ...site.closed, id: "closed" });
   const { text } = await post(`${closed.url}/v3/cluster/member/list`);
@@ -79,7 +79,7 @@ Deno.test("the members need a token unless a setting opens them, which the refus
   }
 });
 
-Deno.test("a tenant sees no lease of another, no list of all, and no backup", async () => {
+Deno.test("a prefix-limited token cannot read another tenant's lease, list all leases or download a snapshot", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   using etcd = new Gateway(node.url, { token });
@@ -93,7 +93,7 @@ Deno.test("a tenant sees no lease of another, no list of all, and no backup", as
   assertEquals(backup.status, 403);
 });
 
-Deno.test("etcd's snapshot is a backup in the size that its clients demand, which raftkv restores", async () => {
+Deno.test("Maintenance.Snapshot streams a backup with etcd's padding and SHA-256 trailer, which raftkv can restore", async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   await site.connect(node).put("large", "x".repeat(300_000));
@@ -126,7 +126,7 @@ async function get(url: string): Promise<[number, string]> {
   return [response.status, await response.text()];
 }
 
-Deno.test("probes take etcd's parameters and name each check", async () => {
+Deno.test("/health, /livez and /readyz accept etcd's parameters, and ?verbose lists each check", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, data: ":memory:" });
   await site.connect(node, { token: site.root }).put("ready", true);
@@ -143,7 +143,7 @@ Deno.test("probes take etcd's parameters and name each check", async () => {
   assertEquals((await get(`${node.url}/readyz?verbos`))[0], 400);
 });
 
-Deno.test("a node without a leader passes only the probes that need none", async () => {
+Deno.test("a node without a leader passes only the health checks that do not need a leader", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.startAt("n1", { cluster: site.list(["n1", "n2"]) });
   const statuses = {

@@ -32,7 +32,7 @@ async function untilProgress(stream: ClientCall<"watch">) {
 }
 
 Deno.test(
-  "progress comes after all events up to its revision, and before any later one",
+  "a watch progress response comes after all events up to its revision and before any later event",
   heavy,
   async () => {
     await using store = await startStore();
@@ -57,7 +57,7 @@ Deno.test(
   },
 );
 
-Deno.test("every event of a large deletion has its previous value, in fragments if asked", async () => {
+Deno.test("every watch event of a large DeleteRange has its prevKv, and the response is fragmented on request", async () => {
   await using store = await startStore();
   const { grpc } = store;
   const value = "v".repeat(700_000);
@@ -76,7 +76,7 @@ Deno.test("every event of a large deletion has its previous value, in fragments 
   }
 });
 
-Deno.test("a watch begins at the compact revision, and not before it", async () => {
+Deno.test("a watch can start at the compact revision, and is canceled if it starts earlier", async () => {
   await using store = await startStore();
   const { grpc } = store;
   for (const value of "abc") await grpc.call("put", { key: "k", value });
@@ -90,7 +90,7 @@ Deno.test("a watch begins at the compact revision, and not before it", async () 
   assertEquals([await first(2), await first(3)], [[true, 3, []], [false, 0, ["b", "c"]]]);
 });
 
-Deno.test("a stream that ends leaves no watch behind", async () => {
+Deno.test("closing a Watch stream removes all of its watchers", async () => {
   await using store = await startStore();
   const stream = store.grpc.open("watch");
   for (let at = 0; at < 50; at++) await stream.send({ createRequest: { key: `${at}` } }).next();
@@ -103,7 +103,7 @@ Deno.test("a stream that ends leaves no watch behind", async () => {
   await until("the watches to end", async () => await watches() === 0);
 });
 
-Deno.test("renewals are answered in the order of their requests, also those of no lease", async () => {
+Deno.test("LeaseKeepAlive responses come in request order, with TTL 0 for unknown leases", async () => {
   await using store = await startStore();
   const { grpc } = store;
   const ids = [-5, 2n ** 62n + 1n, 7];
@@ -119,7 +119,7 @@ Deno.test("renewals are answered in the order of their requests, also those of n
   assertEquals(await stream.status(), "0");
 });
 
-Deno.test("contenders hold a lock one at a time", async () => {
+Deno.test("concurrent Lock calls hold the lock one at a time", async () => {
   await using store = await startStore();
   let [holders, most] = [0, 0];
   await Promise.all(Array.from({ length: 20 }, async () => {
@@ -132,13 +132,13 @@ Deno.test("contenders hold a lock one at a time", async () => {
   assertEquals(most, 1);
 });
 
-Deno.test("a holder that asks its node again takes no revision", async () => {
+Deno.test("a repeated Lock call by the holder returns the same response without a new revision", async () => {
   await using store = await startStore();
   const request = { name: "l", lease: await store.grant() };
   assertEquals(await store.grpc.call("lock", request), await store.grpc.call("lock", request));
 });
 
-Deno.test("a contender that leaves or loses its lease does not get the lock, or block it", async () => {
+Deno.test("a Lock waiter that cancels or loses its lease leaves the queue without getting the lock", async () => {
   await using store = await startStore();
   const { grpc } = store;
   const queued = (count: number) =>
@@ -159,7 +159,7 @@ Deno.test("a contender that leaves or loses its lease does not get the lock, or 
   await expired;
 });
 
-Deno.test("an observer sees each leader and each value that it proclaims", async () => {
+Deno.test("an election Observe stream reports each leader and each proclaimed value", async () => {
   await using store = await startStore();
   const { grpc } = store;
   await assertRejects(() => grpc.call("leader", { name: "e" }), Error, "election: no leader");
@@ -175,7 +175,7 @@ Deno.test("an observer sees each leader and each value that it proclaims", async
   await assertRejects(() => grpc.call("proclaim", { leader }), Error, "election: not leader");
 });
 
-Deno.test("a write waits for the cluster version, and names the member that postpones it", async () => {
+Deno.test("an etcd write fails while the cluster version is too low, and the error names the member holding it back", async () => {
   await using store = await startStore({ "cluster-version-max": 3 });
   const put = store.grpc.call("put", { key: "k" }, { "grpc-timeout": "200m" });
   await assertRejects(() => put, Error, "Not so: n1");

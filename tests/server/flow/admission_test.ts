@@ -38,7 +38,7 @@ class Subject {
   }
 }
 
-Deno.test("work beyond a round waits for slices, by token or by address without one", async () => {
+Deno.test("Admission queues work above its per-round budget and alternates between tokens, or addresses without a token", async () => {
   const subject = new Subject().fillRound();
   for (const at of [1, 2, 3]) {
     subject.ask(`flood${at}`, { credential: "flood", address: `10.0.0.${at}` });
@@ -48,14 +48,14 @@ Deno.test("work beyond a round waits for slices, by token or by address without 
   assertEquals(await subject.slices(), ["flood1 app", "open1 flood2", "open2 flood3"]);
 });
 
-Deno.test("cheap work goes before costly work of its own token that came with it", async () => {
+Deno.test("Admission admits queued cheap work before costly work from the same token", async () => {
   const subject = new Subject().fillRound();
   subject.ask("large", { cost: SLICE_COST });
   subject.ask("small", { cost: 1 });
   assertEquals(await subject.slices(), ["small large"]);
 });
 
-Deno.test("a connection whose requests wait is read after an idle one of its token", async () => {
+Deno.test("Admission serves an idle connection before one of the same token that already has queued requests", async () => {
   const subject = new Subject().fillRound();
   const [busy, idle, order] = [{ ...APP }, { ...APP }, [] as string[]];
   void subject.admission.admit(busy, SLICE_COST);
@@ -65,7 +65,7 @@ Deno.test("a connection whose requests wait is read after an idle one of its tok
   assertEquals(order, ["idle", "busy"]);
 });
 
-Deno.test("a connection with one waiting request is read before the requests of a crowd", async () => {
+Deno.test("Admission reads a connection with one queued request before the queued requests of 1,000 other connections", async () => {
   const subject = new Subject().fillRound();
   const crowd = Array.from({ length: 1_000 }, () => ({ ...APP }));
   const order: string[] = [];
@@ -77,7 +77,7 @@ Deno.test("a connection with one waiting request is read before the requests of 
   assertEquals(order.indexOf("renewal"), 0);
 });
 
-Deno.test("work that comes while other work waits takes its turn, also in a new round", async () => {
+Deno.test("Admission queues new work behind waiting work, even after a new round has begun", async () => {
   const subject = new Subject().fillRound();
   subject.ask("first", {});
   subject.clock.advance(1);
@@ -86,13 +86,13 @@ Deno.test("work that comes while other work waits takes its turn, also in a new 
   assertEquals(subject.admission.admit(APP, 1), null);
 });
 
-Deno.test("more work than a slice has waits for the scheduler, even on an idle node", async () => {
+Deno.test("Admission defers work that costs more than one scheduler slice, even on an idle node", async () => {
   const subject = new Subject();
   subject.ask("large", { cost: SLICE_COST + 1 });
   assertEquals(await subject.slices(), ["large"]);
 });
 
-Deno.test("a light load never waits, and leaves no timer", () => {
+Deno.test("Admission admits a light load immediately and leaves no timer running", () => {
   const { clock, admission } = new Subject();
   for (let count = 0; count < 100; count++) {
     assertEquals(admission.admit(APP, POLL_COST / 8), null);

@@ -45,7 +45,7 @@ const PUTS = {
 
 for (const [name, put] of Object.entries(PUTS)) {
   Deno.test(
-    `${name}: a burst above the budget waits unread, and small writes pass it`,
+    `${name}: large writes above the memory budget wait unread, while small writes still succeed`,
     heavy,
     async () => {
       const budget = new CountingBudget(16 * MIB, systemHost.clock);
@@ -72,7 +72,7 @@ for (const [name, put] of Object.entries(PUTS)) {
   );
 }
 
-Deno.test("a reservation lapses for the next, and one that has ended takes nothing", async () => {
+Deno.test("a stalled ByteBudget reservation expires so the next can proceed, and ended reservations hold no bytes", async () => {
   const budget = new ByteBudget(2 * MIB, systemHost.clock);
   const [stalled, left, next] = [budget.reserve(), budget.reserve(), budget.reserve()];
   left.end();
@@ -81,7 +81,7 @@ Deno.test("a reservation lapses for the next, and one that has ended takes nothi
   assertEquals([budget.maybeTake(2 * MIB), budget.maybeTake(1)], [true, false]);
 });
 
-Deno.test("a body that has arrived waits for the budget for a time, while few others wait", async () => {
+Deno.test("ByteBudget.hold fails with overloaded after a timeout, or at once if too many bytes are already waiting", async () => {
   const clock = new ManualClock();
   const budget = new ByteBudget(10, clock);
   const hold = (sizeBytes: number) =>
@@ -100,7 +100,7 @@ Deno.test("a body that has arrived waits for the budget for a time, while few ot
 for (const http2 of [false, true]) {
   const options = http2 ? quick : unlessWindows("partialWrites");
   Deno.test(
-    `HTTP/${http2 ? 2 : 1}: a large response holds its window until it is sent`,
+    `HTTP/${http2 ? 2 : 1}: whenSent fires only after a large response is fully read or canceled`,
     options,
     async () => {
       const trace: string[] = [];
@@ -121,7 +121,7 @@ for (const http2 of [false, true]) {
   );
 }
 
-Deno.test("an idle connection keeps no body", async () => {
+Deno.test("an idle keep-alive connection does not retain the last request's body", async () => {
   const requests: HttpRequest[] = [];
   const handle = (request: HttpRequest) => ok(`${requests.push(request)}`);
   await withNode(async ({ url }) => {
@@ -130,7 +130,7 @@ Deno.test("an idle connection keeps no body", async () => {
   }, { listener: { handle } });
 });
 
-Deno.test("a full store and a burst fit into the memory together", () => {
+Deno.test("the default quota and the request memory allowance together fit exactly into the node's memory", () => {
   for (
     const [memoryMiB, allowanceMiB] of [[512, 16], [2_048, 64], [6_656, 256], [
       65_536,
@@ -144,7 +144,7 @@ Deno.test("a full store and a burst fit into the memory together", () => {
   }
 });
 
-Deno.test("the sizes of memory take binary units", () => {
+Deno.test("memory size flags accept binary units like MiB and reject other formats", () => {
   const load = (flags: Record<string, string>) => loadNodeConfig({ flags, env: {}, file: null });
   const config = load({
     "memory-bytes": "2GiB",

@@ -55,7 +55,7 @@ function framesOf(stream: number, { head, body }: Put): number[] {
 
 for (const [name, putOf] of Object.entries(PUTS)) {
   Deno.test(
-    `writes over ${name} keep their order, also around refused and unfinished ones`,
+    `writes over ${name} on one HTTP/2 connection commit in order, even around rejected and unfinished ones`,
     heavy,
     async () => {
       await using site = new InProcessCluster();
@@ -82,7 +82,7 @@ for (const [name, putOf] of Object.entries(PUTS)) {
   );
 }
 
-Deno.test("a write that ends while it waits to be decoded is woken, and lets no later one overtake", async () => {
+Deno.test("canceling a queued Semaphore reservation wakes it without letting a later reservation overtake", async () => {
   const decoding = new Semaphore(1);
   const [first, cancelled, last] = [decoding.reserve(), decoding.reserve(), decoding.reserve()];
   cancelled.end();

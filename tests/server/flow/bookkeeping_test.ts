@@ -49,7 +49,7 @@ async function endAll(ends: (() => void)[]): Promise<void> {
   }
 }
 
-Deno.test("a connection whose work was admitted has neither a surcharge nor a discount", () =>
+Deno.test("Admission's per-connection cost accounting returns to zero once all queued work is admitted", () =>
   forAnySteps(["ask", "ask", "slice", "poll"], (steps) => {
     const clock = new ManualClock();
     const slices: (() => void)[] = [];
@@ -130,7 +130,7 @@ class Writes {
   }
 }
 
-Deno.test("an emptied write queue has all its room, in each class and for each owner", () =>
+Deno.test("a drained WriteQueue regains its full capacity for each priority class and owner", () =>
   forAnySteps(["small", "renewal", "costly", "pass", "end", "wait", "elect"], (steps) => {
     const writes = new Writes();
     const { queue, ends } = writes;
@@ -170,7 +170,7 @@ Deno.test("an emptied write queue has all its room, in each class and for each o
     }
   }));
 
-Deno.test("a budget gets every byte back", () =>
+Deno.test("ByteBudget regains its full capacity after any sequence of holds, reservations and timeouts", () =>
   forAnySteps(["hold", "hold", "take", "reserve", "end", "wait"], async (steps) => {
     const clock = new ManualClock();
     const budget = new ByteBudget(limits.BUDGET_BYTES_MIN, clock);
@@ -199,7 +199,7 @@ Deno.test("a budget gets every byte back", () =>
     assertEquals((await waits).map(({ status }) => status), ["fulfilled", "rejected"]);
   }));
 
-Deno.test("a semaphore gets every unit back", () =>
+Deno.test("Semaphore regains all its units after any sequence of acquisitions and reservations", () =>
   forAnySteps(["acquire", "reserve", "end"], async (steps) => {
     const semaphore = new Semaphore(100);
     const ends: (() => void)[] = [];
@@ -214,7 +214,7 @@ Deno.test("a semaphore gets every unit back", () =>
     assertEquals(semaphore.free, 100);
   }));
 
-Deno.test("responses give all memory back, whether they end, time out or are evicted", () =>
+Deno.test("ResponseWindows regains all its memory whether responses finish, time out or are evicted", () =>
   forAnySteps(["send", "stall", "overdraw", "pin", "end", "wait"], async (steps) => {
     const clock = new ManualClock();
     const windows = new ResponseWindows(400, clock);

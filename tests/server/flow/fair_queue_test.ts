@@ -20,17 +20,17 @@ function itemsOf(owner: string, costs: readonly number[]): Item[] {
   return costs.map((cost, at) => ({ owner, cost, name: `${owner}${at + 1}` }));
 }
 
-Deno.test("owners take turns, however many items each has", () => {
+Deno.test("FairQueue alternates between owners regardless of how many items each has", () => {
   const turns = turnsOf([...itemsOf("a", [1, 1, 1, 1]), ...itemsOf("b", [1, 1])]);
   assertEquals(drain(turns), ["a1", "b1", "a2", "b2", "a3", "a4"]);
 });
 
-Deno.test("owners get equal shares of the cost", () => {
+Deno.test("FairQueue gives each owner an equal share by cost", () => {
   const turns = turnsOf([...itemsOf("a", [3, 3]), ...itemsOf("b", [1, 1, 1, 1])]);
   assertEquals(drain(turns), ["b1", "b2", "a1", "b3", "b4", "a2"]);
 });
 
-Deno.test("the items of an owner go by cost and then by arrival, also after some are removed", () => {
+Deno.test("FairQueue orders one owner's items by cost, then by arrival, even after some are removed", () => {
   const costs = fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 200, size: "max" });
   fc.assert(
     fc.property(costs, (costs) => {

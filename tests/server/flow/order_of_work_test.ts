@@ -141,7 +141,7 @@ class Subject {
 
 const socket = () => ({ client: { pendingBytes: 0 } });
 
-Deno.test("writes beyond the limit wait, and all succeed in the order of their connection", () => {
+Deno.test("writes above the in-flight limit are queued, and all succeed in their connection's order", () => {
   for (const sending of [socket(), { connection: {} }]) {
     const subject = new Subject();
     subject.write("a b c d e", sending);
@@ -151,7 +151,7 @@ Deno.test("writes beyond the limit wait, and all succeed in the order of their c
   }
 });
 
-Deno.test("tokens take turns, and so do the connections of each", () => {
+Deno.test("queued writes are proposed fairly across tokens, and across the connections of each token", () => {
   const subject = new Subject();
   const many = (name: string) => Array.from({ length: 100 }, (_, at) => name + at).join(" ");
   subject.write(many("a"), { connection: {} });
@@ -173,7 +173,7 @@ const costlyPut = (sizeBytes: number): Command => ({
   }],
 });
 
-Deno.test("a small write waits for no costly one, unless its connection has sent that", () => {
+Deno.test("a small write waits behind a large write only if both came from the same connection", () => {
   for (const sending of [socket(), { connection: {} }]) {
     const subject = new Subject();
     subject.send("big1 big2", costlyPut(2 ** 20), sending);
@@ -183,7 +183,7 @@ Deno.test("a small write waits for no costly one, unless its connection has sent
   }
 });
 
-Deno.test("a costly write does not overtake the small ones of its connection", () => {
+Deno.test("a large write does not overtake earlier small writes from the same connection", () => {
   const [subject, sending] = [new Subject(), { connection: {} }];
   subject.write("a b c", sending);
   subject.send("big", costlyPut(8_000), sending);
@@ -192,14 +192,14 @@ Deno.test("a costly write does not overtake the small ones of its connection", (
   assertEquals(subject.proposed, ["a", "b", "c", "big", "d"]);
 });
 
-Deno.test("a command of the node itself passes", () => {
+Deno.test("a command issued by the node itself bypasses the write queue", () => {
   const subject = new Subject();
   subject.write("a b c");
   subject.writeOwn();
   assertEquals(subject.proposed, ["a", "b", "own"]);
 });
 
-Deno.test("a write whose time runs out in the queue is never proposed", () => {
+Deno.test("a write that times out in the queue fails as overloaded and is never proposed", () => {
   const [subject, sending] = [new Subject(), socket()];
   subject.write("a b", sending);
   subject.write("hasty", { ...sending, timeoutMs: 1_000 });
@@ -210,7 +210,7 @@ Deno.test("a write whose time runs out in the queue is never proposed", () => {
   assertEquals(subject.ended, ["a", "hasty overloaded not_applied", "b", "patient"]);
 });
 
-Deno.test("a write of a burst waits for all of its time, and one in a standing queue for half", () => {
+Deno.test("a queued write may wait its full timeout during a burst, but only half of it under a persistent backlog", () => {
   const [subject, sending] = [new Subject({ writesMax: 1 }), { connection: {} }];
   subject.write("a burst", sending);
   subject.pass(2_500);
@@ -223,7 +223,7 @@ Deno.test("a write of a burst waits for all of its time, and one in a standing q
   assertEquals(subject.ended, ["a", "burst", "standing overloaded not_applied", "fresh"]);
 });
 
-Deno.test("waiting writes are bounded by bytes, and a full queue still takes another token's", async () => {
+Deno.test("the write queue is bounded by bytes, and a full queue still accepts a write from another token", async () => {
   const subject = new Subject({ budgetBytes: 64 * 1_024 / 0.75 });
   subject.write(Array.from({ length: 67 }, (_, at) => `w${at}`).join(" "));
   subject.write("other", { token: "other" });
@@ -235,7 +235,7 @@ Deno.test("waiting writes are bounded by bytes, and a full queue still takes ano
   assertEquals(subject.ended.at(-1), "again");
 });
 
-Deno.test("a renewal overtakes the writes of its own connection", () => {
+Deno.test("a lease renewal overtakes queued writes from the same connection", () => {
   const [subject, sending] = [new Subject(), socket()];
   subject.write("a b c", sending);
   subject.renew("renewal", 1, sending);
@@ -243,7 +243,7 @@ Deno.test("a renewal overtakes the writes of its own connection", () => {
 });
 
 for (const change of [{ kind: "lease_revoke" }, { kind: "lease_grant", ttlMs: 1_000 }] as const) {
-  Deno.test(`a renewal and the ${change.kind} of its lease keep their order`, () => {
+  Deno.test(`a lease renewal and a ${change.kind} of the same lease are proposed in arrival order`, () => {
     const [subject, sending] = [new Subject(), socket()];
     subject.write("a b c", sending);
     subject.send("change", { ...change, lease: 1 }, sending);
@@ -258,7 +258,7 @@ for (const change of [{ kind: "lease_revoke" }, { kind: "lease_grant", ttlMs: 1_
   });
 }
 
-Deno.test("a flood of renewals takes turns with those of other tokens, and holds up no write", () => {
+Deno.test("a flood of lease renewals alternates with other tokens' renewals and delays no write", () => {
   const subject = new Subject();
   for (const lease of [1, 2, 3, 4, 5]) subject.renew(`a${lease}`, lease);
   subject.renew("other", 9, { token: "other" });
@@ -267,7 +267,7 @@ Deno.test("a flood of renewals takes turns with those of other tokens, and holds
   assertEquals(subject.proposed, ["a1", "a2", "write", "a3", "other", "a4", "a5"]);
 });
 
-Deno.test("renewals go on while a leader commits nothing, and writes do not", () => {
+Deno.test("while the leader commits nothing, more lease renewals are proposed but queued writes are not", () => {
   const subject = new Subject();
   subject.write("a b c");
   for (const lease of [1, 2, 3, 4, 5]) subject.renew(`r${lease}`, lease);
@@ -278,7 +278,7 @@ Deno.test("renewals go on while a leader commits nothing, and writes do not", ()
   assertEquals(subject.proposed.length, 6);
 });
 
-Deno.test("a node that is about to stop proposes the writes that wait, and lets no more wait", () => {
+Deno.test("a draining write queue proposes the writes already queued and rejects new ones with stopping", () => {
   const subject = new Subject();
   subject.write("a b c");
   assertEquals(subject.queue.drain(), false);
@@ -288,7 +288,7 @@ Deno.test("a node that is about to stop proposes the writes that wait, and lets 
   assertEquals(subject.queue.drain(), true);
 });
 
-Deno.test("among many, a renewal is held for a heartbeat, and answered once it is applied", () => {
+Deno.test("with many renewing clients, a lease renewal is delayed one heartbeat for batching and not acknowledged early", () => {
   const subject = new Subject();
   subject.gatherCrowd();
   subject.renew("a", 1, { connection: subject.regular });
@@ -299,7 +299,7 @@ Deno.test("among many, a renewal is held for a heartbeat, and answered once it i
   assertEquals(subject.clock.timerCount, 0);
 });
 
-Deno.test("the renewals of a few clients are not held", () => {
+Deno.test("lease renewals are not delayed for batching when only a few clients renew", () => {
   const subject = new Subject();
   const connections = Array.from({ length: 10 }, () => ({}));
   for (let lease = 1; lease <= 100; lease++) {
@@ -311,15 +311,15 @@ Deno.test("the renewals of a few clients are not held", () => {
 });
 
 const URGENT: Record<string, { term?: LeaseTerm | null; sending?: Sending }> = {
-  "its lease has less than half of its time": { term: { ttlMs: 60_000, leftMs: 29_000 } },
-  "its lease has few heartbeats left": { term: { ttlMs: 1_000, leftMs: 900 } },
-  "the time of its lease is unknown": { term: null },
-  "it is the first of its connection": { sending: { connection: {} } },
-  "its request has little time": { sending: { timeoutMs: 500 } },
+  "the lease has less than half of its TTL left": { term: { ttlMs: 60_000, leftMs: 29_000 } },
+  "the lease expires within a few heartbeats": { term: { ttlMs: 1_000, leftMs: 900 } },
+  "the lease's remaining time is unknown": { term: null },
+  "it is the first renewal on its connection": { sending: { connection: {} } },
+  "the request has a short timeout": { sending: { timeoutMs: 500 } },
 };
 
 for (const [reason, { term, sending }] of Object.entries(URGENT)) {
-  Deno.test(`a renewal is not held if ${reason}`, () => {
+  Deno.test(`a lease renewal is not delayed for batching if ${reason}`, () => {
     const subject = new Subject();
     subject.gatherCrowd();
     if (term !== undefined) subject.term = term;
@@ -328,7 +328,7 @@ for (const [reason, { term, sending }] of Object.entries(URGENT)) {
   });
 }
 
-Deno.test("a client that renews one lease after the other is held once", () => {
+Deno.test("a client that renews leases sequentially has only its first renewal delayed for batching", () => {
   const subject = new Subject();
   const connection = subject.regular;
   subject.gatherCrowd();
@@ -341,7 +341,7 @@ Deno.test("a client that renews one lease after the other is held once", () => {
   }
 });
 
-Deno.test("a write takes the held renewals along, ahead of itself", () => {
+Deno.test("a write flushes the lease renewals delayed for batching, which are proposed before it", () => {
   const subject = new Subject();
   subject.gatherCrowd();
   subject.renew("held", 1, { connection: subject.regular });

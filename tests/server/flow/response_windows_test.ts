@@ -33,7 +33,7 @@ function subject() {
   return { clock, budget, windows, ask, news };
 }
 
-Deno.test("large windows leave space for smaller ones, and take nothing from requests", async () => {
+Deno.test("large responses leave buffer memory for small ones, and do not use the budget for requests", async () => {
   const { clock, budget, windows, ask, news } = subject();
   for (const name of ["a", "b", "c"]) ask(name, 1e9);
   ask("small", 10);
@@ -46,7 +46,7 @@ Deno.test("large windows leave space for smaller ones, and take nothing from req
   assertEquals(clock.timerCount, 0);
 });
 
-Deno.test("one connection gets a third of the memory, but a response that overdraws does not wait", async () => {
+Deno.test("one connection's responses get at most a third of the buffer memory, unless a response may overdraw", async () => {
   const { ask, news } = subject();
   const connection = {};
   for (const name of ["a", "b", "c", "d"]) ask(name, 10, { connection });
@@ -55,7 +55,7 @@ Deno.test("one connection gets a third of the memory, but a response that overdr
   assertEquals(await news(), ["a", "b", "c", "other", "write"]);
 });
 
-Deno.test("a stalled response is evicted only if that lets another in, and the newest goes first", async () => {
+Deno.test("a stalled response is evicted only if that admits a waiting one, and the newest waiter is admitted first", async () => {
   const { clock, windows, ask, news } = subject();
   for (const name of ["large", "slow"]) ask(name, 25);
   ask("small", 1);
@@ -74,7 +74,7 @@ Deno.test("a stalled response is evicted only if that lets another in, and the n
   assertEquals(await news(), ["large evicted", "newer"]);
 });
 
-Deno.test("a burst evicts no stalled response while those hold little, and else the one stalled longest", async () => {
+Deno.test("stalled responses are not evicted while they hold little memory; otherwise the longest stalled is evicted", async () => {
   const { clock, windows, ask, news } = subject();
   for (const name of ["backup", "frozen"]) ask(name, 10);
   for (let count = 0; count < 12; count++) ask("fast", 10);
@@ -94,16 +94,21 @@ const viewAt = (freedBytes?: number): Pin => ({ kind: "view", stateBytes: 1_000,
 const values = (sizeBytes: number): Pin => ({ kind: "values", sizeBytes });
 
 const PINS: Record<string, readonly [pins: Pin[], evicted: number[]]> = {
-  "views of a quiet store cost nothing": [[7, 7, 7, 7].map(viewAt), []],
-  "two views may be any age": [[0, 1e9].map(viewAt), []],
-  "views may keep a copy and an allowance": [[0, 400, 1_100].map(viewAt), []],
-  "the view that keeps most is evicted": [[0, 400, 1_101].map(viewAt), [1]],
-  "the views of a program's machine are whole copies": [[viewAt(), viewAt(), viewAt()], [1]],
-  "the values of writes count": [[60, 30, 20].map(values), [0]],
+  "any number of views of an unchanged store are kept": [[7, 7, 7, 7].map(viewAt), []],
+  "two views of the store are kept however old they are": [[0, 1e9].map(viewAt), []],
+  "views are kept while they retain at most one copy of the store plus the budget": [
+    [0, 400, 1_100].map(viewAt),
+    [],
+  ],
+  "above the limit, the view that retains the most is evicted": [[0, 400, 1_101].map(viewAt), [1]],
+  "each view of a custom state machine counts as a full copy": [[viewAt(), viewAt(), viewAt()], [
+    1,
+  ]],
+  "values returned by writes count toward the limit": [[60, 30, 20].map(values), [0]],
 };
 
 for (const [rule, [pins, evicted]] of Object.entries(PINS)) {
-  Deno.test(`pins: ${rule}`, async () => {
+  Deno.test(`memory pinned by slow responses: ${rule}`, async () => {
     const { clock, ask, news } = subject();
     for (const [at, pin] of pins.entries()) ask(`${at}`, 1, { pin });
     clock.advance(1_000 * GRACE_SECONDS);
@@ -114,7 +119,7 @@ for (const [rule, [pins, evicted]] of Object.entries(PINS)) {
   });
 }
 
-Deno.test("a wait for a window ends in time, and with its call", async () => {
+Deno.test("waiting for response buffer memory ends on timeout or when the call is aborted", async () => {
   const { clock, ask, news } = subject();
   const call = new AbortController();
   for (const name of ["a", "b", "patient"]) ask(name, 50);

@@ -103,14 +103,14 @@ const READS = {
   "a JSON value": overHttp2("/v1/kv/k/json"),
   "a value in base64": overHttp2("/v1/kv/k/bytes"),
   "a raw value": overHttp2("/v1/kv/k/bytes", { accept: "application/octet-stream" }),
-  "a page": overHttp2("/v1/kv?prefix=k/&limit=3&order=desc"),
-  "a list as lines": overHttp2("/v1/kv?prefix=k/", { accept: "application/x-ndjson" }),
-  "Deno KV": overHttp2("/deno/default/snapshot_read", {
+  "a page of keys": overHttp2("/v1/kv?prefix=k/&limit=3&order=desc"),
+  "an NDJSON list": overHttp2("/v1/kv?prefix=k/", { accept: "application/x-ndjson" }),
+  "a Deno KV read": overHttp2("/deno/default/snapshot_read", {
     body: SNAPSHOT_READ.encode({ ranges: DENO_KV_RANGES }),
   }),
   "gRPC": overGrpc("range", RANGE),
-  "the gateway": overHttp2("/v3/kv/range", { body: GATEWAY_RANGE }),
-  "a mounted app": mounted("/v3/kv/range", { method: "POST", body: GATEWAY_RANGE }),
+  "an etcd gateway range": overHttp2("/v3/kv/range", { body: GATEWAY_RANGE }),
+  "a range from a mounted app": mounted("/v3/kv/range", { method: "POST", body: GATEWAY_RANGE }),
 };
 const BACKUPS = {
   "a backup": overHttp2("/v1/snapshot"),
@@ -132,7 +132,7 @@ async function withoutWaiting<Result>(
 
 for (const [name, read] of Object.entries(READS)) {
   Deno.test(
-    `frozen readers of ${name} delay no other, and get the state that they asked for`,
+    `clients that stop reading ${name} delay no other client, and still get the data as of their request`,
     heavy,
     async () => {
       await using subject = await startSubject();
@@ -151,9 +151,9 @@ for (const [name, read] of Object.entries(READS)) {
   );
 }
 
-for (const [name, read] of Object.entries({ ...READS, ...BACKUPS, "a write": WRITE })) {
+for (const [name, read] of Object.entries({ ...READS, ...BACKUPS, "a write's response": WRITE })) {
   Deno.test(
-    `a stalled reader of ${name} is evicted when another needs its window`,
+    `a client that stops reading ${name} is evicted when another response needs its buffer memory`,
     heavy,
     async () => {
       await using subject = await startSubject();
@@ -179,7 +179,7 @@ async function evictOne(subject: Subject, budget: ByteBudget): Promise<void> {
   await waiting;
 }
 
-Deno.test("an evicted call ends with its connection if nothing can leave on that", async () => {
+Deno.test("evicting a gRPC call closes its connection if the client's HTTP/2 connection window is exhausted", async () => {
   await using subject = await startSubject();
   const budget = subject.setBudget(MIB / 4);
   const type = ["content-type", "application/grpc"].flatMap((
@@ -202,7 +202,7 @@ Deno.test("an evicted call ends with its connection if nothing can leave on that
   await until("a closed connection", () => sockets.some(({ closed }) => closed));
 });
 
-Deno.test("an evicted call ends alone if its client reads the connection", async () => {
+Deno.test("evicting a gRPC call fails only that call if the client still reads the connection", async () => {
   await using subject = await startSubject();
   const budget = subject.setBudget(MIB / 4);
   const clients = [subject.grpc(), subject.grpc()];
@@ -216,7 +216,7 @@ Deno.test("an evicted call ends alone if its client reads the connection", async
   for (const client of clients) await client.call("range", { key: "k/small" });
 });
 
-Deno.test("a raw value in pieces has its length, by which a client of HTTP/1.0 sees that it is whole", async () => {
+Deno.test("a streamed raw value has a Content-Length, so an HTTP/1.0 client can tell that it is complete", async () => {
   await using subject = await startSubject();
   subject.setBudget(2 * MIB);
   const headers = { accept: "application/octet-stream" };
@@ -233,7 +233,7 @@ Deno.test("a raw value in pieces has its length, by which a client of HTTP/1.0 s
   assert(bytes.subarray(bytes.indexOf("\r\n\r\n") + 4).equals(BYTES));
 });
 
-Deno.test("the response to a write waits for no window", async () => {
+Deno.test("the response to a write is sent even when all response buffer memory is taken", async () => {
   await using subject = await startSubject();
   const budget = subject.setBudget(2 * MIB);
   await takeAllWindows(budget);
@@ -261,7 +261,7 @@ async function backupsUnderWrites(subject: Subject, { keyCount }: { keyCount: nu
 }
 
 Deno.test(
-  "backups that pin more than two copies of the store are evicted, but not the newest",
+  "stalled backup downloads that retain more than two copies of the store are evicted, but not the newest",
   heavy,
   async () => {
     await using subject = await startSubject();
@@ -272,7 +272,7 @@ Deno.test(
 );
 
 Deno.test(
-  "backups outlast many writes to one key, since they pin only one of its values",
+  "stalled backup downloads survive many writes to one key, since each retains only one old value",
   heavy,
   async () => {
     await using subject = await startSubject();
@@ -282,7 +282,7 @@ Deno.test(
   },
 );
 
-Deno.test("frozen watchers at the gateway delay no other, whose long line is one chunk of HTTP/1.1", async () => {
+Deno.test("stalled gateway watchers do not delay another watcher, whose large event arrives as one HTTP/1.1 chunk", async () => {
   await using subject = await startSubject();
   const budget = subject.setBudget(2 * MIB);
   const body = JSON.stringify({ create_request: { key: btoa("k/bytes"), start_revision: 1 } });
@@ -303,7 +303,7 @@ Deno.test("frozen watchers at the gateway delay no other, whose long line is one
   assert(JSON.parse(line!).result.events[0].kv.value === BYTES.toBase64());
 });
 
-Deno.test("Deno's client reads a list in pieces beside watches that it does not read", async () => {
+Deno.test("Deno's KV client can read a large list while it has open watches that it does not read", async () => {
   await using subject = await startSubject();
   using kv = await openRemote(subject.node.url);
   const keys = Array.from({ length: 10 }, () => ["watched"]);

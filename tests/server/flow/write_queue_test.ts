@@ -41,7 +41,7 @@ class Subject {
   }
 }
 
-Deno.test("clients share the log by cost, and each keeps its order", () => {
+Deno.test("WriteQueue shares proposals between clients by cost and keeps each client's order", () => {
   const [subject, client] = [new Subject(), { pendingBytes: 0 }];
   subject.add([1, 2, 3], { connection: client });
   assertEquals([client, { ...client }, undefined].map((each) => subject.passes(each)), [
@@ -57,11 +57,11 @@ Deno.test("clients share the log by cost, and each keeps its order", () => {
   assertEquals([subject.proposed, subject.passes(client)], [[1, 6, 2, 5, 3, 4], true]);
 });
 
-Deno.test("cheap writes of a client with a megabyte of them under way take their turn", () => {
+Deno.test("WriteQueue does not let a client with a megabyte of pending writes bypass the queue", () => {
   assertEquals(new Subject().passes({ pendingBytes: 1_000_000 }), false);
 });
 
-Deno.test("a copy is proposed while its original is pending", () => {
+Deno.test("WriteQueue proposes a duplicate of a write immediately while the original is still pending", () => {
   const subject = new Subject();
   subject.add([1, 2, 3, 1, 2]);
   assertEquals(subject.proposed, [1, 1]);
@@ -69,7 +69,7 @@ Deno.test("a copy is proposed while its original is pending", () => {
   assertEquals(subject.proposed, [1, 1, 2, 2]);
 });
 
-Deno.test("a write that waits too long, or at a node that stops, is never proposed", () => {
+Deno.test("WriteQueue rejects a queued write without proposing it when it times out or the node stops", () => {
   const subject = new Subject();
   for (const id of [1, 2, 3, 4]) subject.add([id], { deadlineMs: 100 * id });
   subject.nowMs = 200;
@@ -86,7 +86,7 @@ Deno.test("a write that waits too long, or at a node that stops, is never propos
   ]);
 });
 
-Deno.test("a write that an earlier leader has left unanswered holds up no other", () => {
+Deno.test("a write left pending from an earlier term does not block the next write", () => {
   const subject = new Subject();
   subject.add([1, 2, 3]);
   subject.replica.term++;
@@ -95,13 +95,13 @@ Deno.test("a write that an earlier leader has left unanswered holds up no other"
   assertEquals(subject.proposed, [1, 2]);
 });
 
-Deno.test("at most 64 MiB of writes wait", () => {
+Deno.test("WriteQueue rejects writes as overloaded once 64 MiB are queued", () => {
   const subject = new Subject();
   subject.add([...Array(66).keys()], { payload: new Uint8Array(1_048_576) });
   assertEquals(subject.rejected, ["65 overloaded not_applied"]);
 });
 
-Deno.test("a client passes with fewer writes under way while others wait", () => {
+Deno.test("WriteQueue lowers the pending bytes up to which a client may bypass the queue while others are waiting", () => {
   const subject = new Subject();
   const passing = () => [1_000, 100_000].map((pendingBytes) => subject.passes({ pendingBytes }));
   assertEquals(passing(), [true, true]);
@@ -109,7 +109,7 @@ Deno.test("a client passes with fewer writes under way while others wait", () =>
   assertEquals(passing(), [true, false]);
 });
 
-Deno.test("writes that time out together are rejected in slices", async () => {
+Deno.test("WriteQueue rejects many simultaneously expired writes in batches instead of all at once", async () => {
   const subject = new Subject();
   let rejected = 0;
   const reject = () => [rejected, subject.nowMs] = [rejected + 1, subject.nowMs + 1];
@@ -120,7 +120,7 @@ Deno.test("writes that time out together are rejected in slices", async () => {
   await until("all to be rejected", () => rejected === 100);
 });
 
-Deno.test("a write times out behind others that have more time", () => {
+Deno.test("a queued write times out on time even behind writes with later deadlines", () => {
   const subject = new Subject();
   subject.add([1, 2], { deadlineMs: 1_000 });
   subject.add([3]);
@@ -129,9 +129,14 @@ Deno.test("a write times out behind others that have more time", () => {
   assertEquals(subject.rejected, ["3 overloaded not_applied"]);
 });
 
-Deno.test("an expired write is freed, although its line never gets a turn", heavy, async () => {
-  const { href } = new URL("./expired_writes.ts", import.meta.url);
-  const args = ["run", "-A", "--v8-flags=--expose-gc", href];
-  const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();
-  assertEquals(new TextDecoder().decode(stdout), "100 0\n");
-});
+Deno.test(
+  "an expired write is garbage collected even if its queue is never served",
+  heavy,
+  async () => {
+    const { href } = new URL("./expired_writes.ts", import.meta.url);
+    const args = ["run", "-A", "--v8-flags=--expose-gc", href];
+    const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" })
+      .output();
+    assertEquals(new TextDecoder().decode(stdout), "100 0\n");
+  },
+);

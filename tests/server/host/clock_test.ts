@@ -10,7 +10,7 @@ import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { ManualClock } from "../../support/host.ts";
 import { RawSocket } from "../websocket/raw_socket.ts";
 
-Deno.test("a pause ends after its delay, or with the reason of its signal", async () => {
+Deno.test("sleep resolves after its delay, or rejects with the abort reason of its signal", async () => {
   const clock = new ManualClock();
   const controller = new AbortController();
   const [short, long] = [10, 20].map((delayMs) => sleep(clock, delayMs, controller.signal));
@@ -22,7 +22,7 @@ Deno.test("a pause ends after its delay, or with the reason of its signal", asyn
   assertEquals(clock.timerCount, 0);
 });
 
-Deno.test("a repeating timer rings until it is cancelled, also by its own callback", () => {
+Deno.test("repeat fires until it is cancelled, even from its own callback", () => {
   const clock = new ManualClock();
   const times: number[] = [];
   const timer = repeat(clock, 10, () => {
@@ -32,7 +32,7 @@ Deno.test("a repeating timer rings until it is cancelled, also by its own callba
   assertEquals([times, clock.timerCount], [[10, 20, 30], 0]);
 });
 
-Deno.test("the host's clock ends a WebSocket whose client does not confirm the close", async () => {
+Deno.test("a WebSocket whose client does not confirm the close is terminated by a timer on the injected clock", async () => {
   const clock = new ManualClock();
   const accepted = Promise.withResolvers<ClientSocket>();
   const listener = listen({
@@ -56,7 +56,7 @@ Deno.test("the host's clock ends a WebSocket whose client does not confirm the c
   assertEquals(clock.timerCount, 0);
 });
 
-Deno.test("repeating timers ring together, whenever each has begun", () => {
+Deno.test("repeat aligns timers that started at different times so that they fire together", () => {
   const clock = new ManualClock();
   const rings: number[] = [];
   for (const intervalMs of [500, 1_000]) {

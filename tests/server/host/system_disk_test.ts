@@ -5,7 +5,7 @@ import { listScheduled } from "../../../server/backup_files.ts";
 import { systemDisk as disk } from "../../../server/host/system_disk.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
-Deno.test("a missing file or directory is null to a node, and an error of the public list", async () => {
+Deno.test("Disk methods return null for a missing path, while listScheduled throws NotFound", async () => {
   using directory = new TemporaryDirectory();
   const path = `${directory.path}/none`;
   const found = [await disk.list(path), await disk.stat(path), await disk.openReader(path)];
@@ -14,7 +14,7 @@ Deno.test("a missing file or directory is null to a node, and an error of the pu
   await assertRejects(() => listScheduled(path), Deno.errors.NotFound);
 });
 
-Deno.test("a writer appends to a file or replaces it, and keeps it from other users", async () => {
+Deno.test("Disk.openWriter appends to or replaces a file, and makes it readable only by its owner", async () => {
   using directory = new TemporaryDirectory();
   const path = directory.write("file", "old ");
   const tailAfter = async (mode: "append" | "replace") => {

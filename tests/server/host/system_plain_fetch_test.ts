@@ -3,11 +3,11 @@ import { fetchPlain } from "../../../server/host/system_plain_fetch.ts";
 
 const UNFINISHED = {
   "switches protocols": "HTTP/1.1 101 Switching\r\nconnection: upgrade\r\nupgrade: other\r\n\r\n",
-  "breaks off": "HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\n{",
+  "ends before its Content-Length": "HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\n{",
 };
 
 for (const [what, response] of Object.entries(UNFINISHED)) {
-  Deno.test(`a request fails if its response ${what}`, async () => {
+  Deno.test(`fetchPlain rejects if the response ${what}`, async () => {
     using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const request = { headers: {}, signal: new AbortController().signal };
     const send = () => fetchPlain(`http://127.0.0.1:${listener.addr.port}/`, request);

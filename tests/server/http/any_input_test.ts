@@ -18,7 +18,7 @@ const somePlace = fc.constantFrom(
 const TEXTS = ["", " ", "-1", "0.5", "1e3", "9007199254740992", "9223372036854775808", "\0", "é"];
 
 Deno.test(
-  "a query that is right but for one parameter is refused, with nobody asked",
+  "an invalid value in any one query parameter gets 400 without reading from the store",
   heavy,
   async () => {
     const { request, service, internalErrors } = appUnderTest();

@@ -150,7 +150,7 @@ const TABLE: readonly BadRequest[] = [
   ...NOT_FOUND.map((path) => ({ path, status: 404, code: "route_not_found" })),
 ];
 
-Deno.test("bad input of any kind gets its code and changes nothing", async () => {
+Deno.test("malformed keys, queries, bodies, headers and paths get the right error code and never reach the store", async () => {
   const { service, request, internalErrors } = appUnderTest();
   for (const { path, init, status, code } of TABLE) {
     const { error } = await assertFailure(await request(path, init), status, code);
@@ -161,7 +161,7 @@ Deno.test("bad input of any kind gets its code and changes nothing", async () =>
   assertEquals(internalErrors, []);
 });
 
-Deno.test("keys up to the limit are served, counted in bytes", async () => {
+Deno.test("keys up to the maximum length in bytes are accepted", async () => {
   const { put } = appUnderTest();
   const max = LIMITS.keyBytesMax;
   for (const key of ["k", "k".repeat(max), "%C3%A9".repeat(max / 2), "%00".repeat(max)]) {
@@ -169,7 +169,7 @@ Deno.test("keys up to the limit are served, counted in bytes", async () => {
   }
 });
 
-Deno.test("a body is as large as the limit and no larger, whatever its header claims", async () => {
+Deno.test("a body at the size limit is accepted and a larger one gets 413, regardless of Content-Length", async () => {
   const { service, request } = appUnderTest();
   const max = LIMITS.requestBytesMax;
   const bodyOf = (size: number) => VALUE + " ".repeat(size - VALUE.length);
@@ -186,7 +186,7 @@ Deno.test("a body is as large as the limit and no larger, whatever its header cl
   assertEquals(service.proposals.length, 2 * claims.length);
 });
 
-Deno.test("a stream without an end is left as soon as it passes the limit", async () => {
+Deno.test("an endless request body is cancelled with 413 as soon as it exceeds the size limit", async () => {
   const { request, service } = appUnderTest();
   let pulled = 0;
   let isCancelled = false;
@@ -204,7 +204,7 @@ Deno.test("a stream without an end is left as soon as it passes the limit", asyn
   assertEquals(service.proposals, []);
 });
 
-Deno.test("a body that breaks off proposes nothing and is nobody's internal error", async () => {
+Deno.test("a request body that fails midway gets 400, proposes nothing and is not logged as an internal error", async () => {
   const { request, service, internalErrors } = appUnderTest();
   for (const headers of [{}, { "content-length": "100" }]) {
     const body = new ReadableStream({

@@ -8,7 +8,7 @@ function write(app: AppUnderTest, path: string, init: RequestInit): Promise<Resp
 }
 
 for (const base of ["/kv", "/v1/kv"]) {
-  Deno.test(`${base}: a write with a condition takes effect only if the condition holds`, async () => {
+  Deno.test(`${base}: a write with If-Match or If-None-Match takes effect only if the condition holds`, async () => {
     const app = appUnderTest();
     const path = `${base}/a`;
     const put = async (headers: HeadersInit) => (await write(app, path, { headers })).status;
@@ -34,7 +34,7 @@ for (const base of ["/kv", "/v1/kv"]) {
 }
 
 Deno.test(
-  "conditions are lists of entity tags, strong for If-Match and weak for If-None-Match",
+  "writes accept lists of ETags, compared strongly for If-Match and weakly for If-None-Match",
   heavy,
   async () => {
     // The key is there, its last revision 2; 9 is that of no key.
@@ -73,14 +73,14 @@ Deno.test(
   },
 );
 
-Deno.test("a key that is not there has none of the revisions of a list", async () => {
+Deno.test("for a missing key, If-Match with a list of ETags fails and If-None-Match succeeds", async () => {
   const app = appUnderTest();
   const put = async (headers: HeadersInit) => (await write(app, "/v1/kv/a", { headers })).status;
   assertEquals(await put({ "if-match": '"2", "3"' }), 412);
   assertEquals(await put({ "if-none-match": '"2", "3"' }), 200);
 });
 
-Deno.test("a condition that is none is refused", async () => {
+Deno.test("a malformed If-Match or If-None-Match header gets 400", async () => {
   const app = appUnderTest();
   const many = Array.from({ length: 65 }, (_, index) => `"${index + 1}"`).join(",");
   for (const tag of ["", ",", "2", '"1" "2"', 'w/"2"', '*, "2"', '"', '"2', many]) {
@@ -92,7 +92,7 @@ Deno.test("a condition that is none is refused", async () => {
   assertEquals(app.service.proposals, []);
 });
 
-Deno.test("a condition in a header is refused where it would be ignored, and nothing is written", async () => {
+Deno.test("write routes that do not support If-Match or If-None-Match reject them with 400 and write nothing", async () => {
   const app = appUnderTest();
   const ways: string[] = [];
   for (const { path, method, schema } of ROUTES) {
@@ -116,7 +116,7 @@ Deno.test("a condition in a header is refused where it would be ignored, and not
   assert(ways.includes("post /v1/txn: Put the condition into the field compare."));
 });
 
-Deno.test("a read compares If-Match strongly, and before If-None-Match", async () => {
+Deno.test("GET compares If-Match strongly and evaluates it before If-None-Match", async () => {
   const app = appUnderTest();
   await write(app, "/v1/kv/a", {});
   const get = (tags: string, more = {}) =>

@@ -5,7 +5,7 @@ import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 const CODES = Object.keys(FAILURES).filter(isFailureCode);
 
-Deno.test("what the node fails with goes out as the table says", async () => {
+Deno.test("each ApiError code is sent with the status, Retry-After and body that the FAILURES table specifies", async () => {
   const { service, request } = appUnderTest();
   for (const code of CODES) {
     service.failure = new ApiError(code);
@@ -20,7 +20,7 @@ Deno.test("what the node fails with goes out as the table says", async () => {
   }
 });
 
-Deno.test("a failure may know more of the outcome than the table", async () => {
+Deno.test("an ApiError can override the default outcome and message of its code", async () => {
   const { service, request } = appUnderTest();
   service.failure = new ApiError("leadership_lost", "Another entry took its place.", "not_applied");
   const answer = await request("/kv/k", { method: "DELETE" });
@@ -28,7 +28,7 @@ Deno.test("a failure may know more of the outcome than the table", async () => {
   assertEquals([error.outcome, error.message], ["not_applied", "Another entry took its place."]);
 });
 
-Deno.test("of what nobody foresaw the client learns nothing and the operator all", async () => {
+Deno.test("an unexpected error gets a generic 500 response, and its details go only to the internal error handler", async () => {
   const { service, request, internalErrors } = appUnderTest();
   service.failure = new Error("Cannot open /secret/path");
   const answer = await request("/kv/k");
@@ -42,7 +42,7 @@ Deno.test("of what nobody foresaw the client learns nothing and the operator all
   assertEquals(internalErrors, [service.failure]);
 });
 
-Deno.test("an answer of another kind than the question is an internal failure", async () => {
+Deno.test("a command result of the wrong kind for the request gets a 500 internal error", async () => {
   const { service, request, internalErrors } = appUnderTest();
   service.result = { kind: "refused", reason: "malformed" };
   await assertFailure(await request("/kv/k", { method: "DELETE" }), 500, "internal");

@@ -10,7 +10,7 @@ import { assertFailure } from "../app_under_test.ts";
 
 const request = (path: string, init?: RequestInit) => new Request(`http://localhost${path}`, init);
 
-Deno.test("a handler serves its base path and nothing beside it", async () => {
+Deno.test("node.handler serves routes under its basePath and returns 404 outside it", async () => {
   await using kv = await RaftKV.open();
   const handler = kv.node.handler({ basePath: "/store" });
   assertEquals((await handler(request("/store/livez"))).status, 200);
@@ -20,14 +20,14 @@ Deno.test("a handler serves its base path and nothing beside it", async () => {
   assertEquals((await kv.node.handler()(request("/livez"))).status, 200);
 });
 
-Deno.test("a handler refuses a base path that no request can have", async () => {
+Deno.test("node.handler throws a TypeError for a basePath that is not a plain absolute path", async () => {
   await using kv = await RaftKV.open();
   for (const basePath of ["store", "http://localhost/store", "/store?a", "/store#a"]) {
     assertThrows(() => kv.node.handler({ basePath }), TypeError, "basePath");
   }
 });
 
-Deno.test("under Deno.serve, a handler serves the dashboard and knows the client", async () => {
+Deno.test("under Deno.serve, node.handler serves the dashboard and records the client's address in the audit", async () => {
   await using kv = await RaftKV.open();
   const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
   await using server = Deno.serve(options, kv.node.handler({ basePath: "/store" }));
@@ -40,7 +40,7 @@ Deno.test("under Deno.serve, a handler serves the dashboard and knows the client
   assertStringIncludes(await (await fetch(`${url}/v1/audit/key?key=a`)).text(), "127.0.0.1");
 });
 
-Deno.test("the node of a program's own state machine is mounted like a store", async () => {
+Deno.test("a custom state machine's node can be mounted with node.handler, Hono 5 or Hono 4", async () => {
   const counter = defineStateMachine({
     initial: () => 0,
     apply: (state) => ({ state, result: state }),
@@ -60,7 +60,7 @@ Deno.test("the node of a program's own state machine is mounted like a store", a
   }
 });
 
-Deno.test("a mounted app leaves the types of a program's own routes intact", async () => {
+Deno.test("mounting node.app preserves the Hono client types of the application's own routes", async () => {
   await using kv = await RaftKV.open();
   const five = new Hono().get("/n", (c) => c.json({ n: 5 })).route("/store", kv.node.app);
   const four = new Hono4().get("/n", (c) => c.json({ n: 4 })).route("/store", kv.node.app);

@@ -2,7 +2,7 @@ import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/a
 import { KvError } from "@raftkv/client";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
-Deno.test("a request that runs out of time learns the unit of a plain number", async () => {
+Deno.test("a timeout error explains that a timeout parameter without a unit means milliseconds", async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   const failureOf = async (timeout: string) => {
@@ -14,7 +14,7 @@ Deno.test("a request that runs out of time learns the unit of a plain number", a
   assertNotMatch(await failureOf("5ms"), /means/);
 });
 
-Deno.test("a program that signs in with its fencing token learns where the access token is", async () => {
+Deno.test("using a fencing token as the bearer token gets an error that points to RAFTKV_ACCESS_TOKEN", async () => {
   await using site = new InProcessCluster();
   const node = await site.start(site.closed);
   const failureOf = async (token: string) => {

@@ -9,7 +9,7 @@ import { appUnderTest } from "../app_under_test.ts";
 
 const DOCUMENT = read("docs/http.md");
 
-Deno.test("every route that the document names is served", async () => {
+Deno.test("every route named in docs/http.md is served", async () => {
   const { request } = appUnderTest();
   const named = [...DOCUMENT.matchAll(/`(GET|PUT|POST|DELETE) (\/[\w/:-]+)`/g)];
   assert(named.length > 5, "they were found");
@@ -19,13 +19,13 @@ Deno.test("every route that the document names is served", async () => {
   }
 });
 
-Deno.test("every error code that the document names exists", () => {
+Deno.test("every error code named in docs/http.md exists", () => {
   const named = [...DOCUMENT.matchAll(/(?:fails?|refused)\swith\s`(\w+)`/g)];
   assert(named.length > 10, "they were found");
   assertEquals(named.map(([, code = ""]) => code).filter((code) => !(code in FAILURES)), []);
 });
 
-Deno.test("the reference explains every query parameter", async () => {
+Deno.test("/openapi.json describes every query parameter of every route", async () => {
   const { paths }: OpenApiDocument = await (await appUnderTest().request("/openapi.json")).json();
   for (const { method, path, schema } of ROUTES) {
     const { parameters = [] } = paths[path]?.[method.toLowerCase()] ?? {};
@@ -35,7 +35,7 @@ Deno.test("the reference explains every query parameter", async () => {
   }
 });
 
-Deno.test("the reference gives the status, outcome and meaning of every error", async () => {
+Deno.test("/reference lists the status, outcome and meaning of every error code", async () => {
   const page = await (await appUnderTest().request("/reference")).text();
   const text = page.replaceAll(/<\/?code>/g, "`").replaceAll(/(?:<[^<>]+>)+/g, " ");
   for (const [code, { status, retryable, outcome, meaning }] of Object.entries(FAILURES)) {

@@ -32,7 +32,7 @@ function targetOf(path: string): string {
   return target === "/v1/key" ? `${target}?key=a` : target;
 }
 
-Deno.test("OPTIONS and every 405 list the methods of the path", () =>
+Deno.test("OPTIONS and 405 responses list the path's methods in the Allow header", () =>
   withNode(async (url) => {
     const port = Number(new URL(url).port);
     for (const path of PATHS) {
@@ -73,7 +73,7 @@ Deno.test("HEAD has the headers of GET and no body, and ends at once", () =>
     }
   }));
 
-Deno.test("a proxy is told to forward every stream as it comes", () =>
+Deno.test("streaming responses set X-Accel-Buffering: no", () =>
   withNode(async (url) => {
     const headers = { accept: "application/x-ndjson" };
     for (const path of ["/v1/watch", "/v1/kv", "/kv", "/v1/snapshot"]) {
@@ -83,7 +83,7 @@ Deno.test("a proxy is told to forward every stream as it comes", () =>
     assertEquals((await send(`${url}/v1/kv`)).headers["x-accel-buffering"], undefined);
   }));
 
-Deno.test("a request without a host, or with two, fails as documented", () =>
+Deno.test("a request with no Host header or with two gets 400 invalid_argument", () =>
   withNode(async (url) => {
     const port = Number(new URL(url).port);
     for (const lines of ["", "Host: a\r\nHost: a\r\n", "Host: a\r\nhost: b\r\n"]) {
@@ -96,7 +96,7 @@ Deno.test("a request without a host, or with two, fails as documented", () =>
     }
   }));
 
-Deno.test("the type of an answer is the one that Accept prefers", () =>
+Deno.test("the response's Content-Type follows the preferences in the Accept header", () =>
   withNode(async (url) => {
     const [json, bytes] = ["application/json", "application/octet-stream"];
     const cases: readonly (readonly [accept: string, type: string])[] = [
@@ -123,7 +123,7 @@ Deno.test("the type of an answer is the one that Accept prefers", () =>
     }
   }));
 
-Deno.test("a client that has the present value gets 304", () =>
+Deno.test("GET and HEAD return 304 if If-None-Match matches the current ETag", () =>
   withNode(async (url) => {
     const { headers: { etag = "" } } = await send(`${url}/v1/kv/a`);
     const cases: readonly (readonly [condition: string, status: number])[] = [
@@ -146,7 +146,7 @@ Deno.test("a client that has the present value gets 304", () =>
     }
   }));
 
-Deno.test("a page under a name that is not the node's is refused, a program is not", () =>
+Deno.test("a request with a foreign Host gets 403 if it has an Origin header, and is served without one", () =>
   withNode(async (url) => {
     const port = Number(new URL(url).port);
     const other = `other.test:${port}`;

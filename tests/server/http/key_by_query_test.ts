@@ -3,7 +3,7 @@ import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 const KEYS = [".", "..", "a/../b", "./", "/", "a b", "\0", "é", "🦕", "?#%", "+"];
 
-Deno.test("every key can be named in the query, also those that no path can carry", async () => {
+Deno.test("/v1/key?key= reads, writes and deletes any key, including those a URL path cannot express", async () => {
   const { request } = appUnderTest();
   for (const key of KEYS) {
     const path = `/v1/key?key=${encodeURIComponent(key)}`;
@@ -21,13 +21,13 @@ Deno.test("every key can be named in the query, also those that no path can carr
   }
 });
 
-Deno.test("the same keys are named in the query and in the path", async () => {
+Deno.test("/v1/key?key= addresses the same keys as /v1/kv/{key}", async () => {
   const { request } = appUnderTest();
   await request("/v1/kv/a/b", { method: "PUT", body: '{"value":1}' });
   assertEquals((await (await request("/v1/key?key=a%2Fb")).json()).value, 1);
 });
 
-Deno.test("a key in the query keeps the rules of keys", async () => {
+Deno.test("/v1/key rejects a missing, empty, oversized or malformed key parameter with 400", async () => {
   const { request, service } = appUnderTest();
   const bad: [string, string][] = [
     ["key=", "invalid_key"],

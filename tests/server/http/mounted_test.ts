@@ -79,7 +79,7 @@ async function statusOf(pending: Response | Promise<Response>): Promise<number> 
 }
 
 for (const way of WAYS) {
-  Deno.test(`under ${way}, stock middleware guards, logs and changes responses`, async () => {
+  Deno.test(`when mounted via ${way}, Hono's basicAuth, logger and header middleware apply to the API's routes`, async () => {
     const password = basicAuth({ username: "a", password: "b" });
     await using site = await mounted(way, password, bodyLimit({ maxSize: 100 }));
     const headers = { authorization: `Basic ${btoa("a:b")}` };
@@ -97,7 +97,7 @@ for (const way of WAYS) {
     await assertFailure(await site.put("/v1/kv", headers), 405, "method_not_allowed");
   });
 
-  Deno.test(`under ${way}, a key is decoded once`, async () => {
+  Deno.test(`when mounted via ${way}, a key in the URL path is percent-decoded exactly once`, async () => {
     await using site = await mounted(way);
     const paths = ["a//b", "/a/", "a%2F..%2Fb", "%25", "%252F", "%2541", "kv/x", "%C3%A9%20%3F%0A"];
     for (const path of paths) {
@@ -113,7 +113,7 @@ for (const way of WAYS) {
 }
 
 for (const way of SERVED) {
-  Deno.test(`under ${way}, compression spares watches and entity tags`, async () => {
+  Deno.test(`when mounted via ${way}, compression middleware neither stalls watches nor breaks ETags`, async () => {
     await using site = await mounted(way);
     const { body } = await fetch(`${site.url}/v1/watch?key=a`);
     await site.kv.put("a", "x".repeat(2_000));
@@ -127,7 +127,7 @@ for (const way of SERVED) {
     assertEquals(await statusOf(site.put("/kv/a", { "if-match": read.headers.get("etag")! })), 200);
   });
 
-  Deno.test(`under ${way}, the clients read and write`, async () => {
+  Deno.test(`when mounted via ${way}, the native client and the Deno KV clients work under the base path`, async () => {
     await using site = await mounted(way);
     await using client = connect({ endpoints: [site.url], discover: false });
     await client.put("a/../b", 1);
@@ -141,7 +141,7 @@ for (const way of SERVED) {
     assertEquals(await runOrThrow(Deno.execPath(), args, { env }), "2\n");
   });
 
-  Deno.test(`under ${way}, foreign pages and callers without a token are refused`, async () => {
+  Deno.test(`when mounted via ${way}, cross-origin requests get 403 and requests without a token get 401`, async () => {
     await using site = await mounted(way);
     await assertFailure(await site.put("/kv/a", { origin: FOREIGN }), 403, "forbidden_origin");
     assertEquals(await statusOf(site.put("/kv/a", { origin: new URL(site.url).origin })), 200);
@@ -164,7 +164,7 @@ async function enableAuth(url: string): Promise<HeadersInit> {
 }
 
 for (const way of DIRECT) {
-  Deno.test(`under ${way}, a WebSocket watches keys until the node stops`, async () => {
+  Deno.test(`when mounted via ${way}, a WebSocket watch gets events and closes with 1012 when the node stops`, async () => {
     await using site = await mounted(way);
     const { revision } = await site.kv.put("a", "watched");
     const socket = new WebSocket(`${site.url}/v1/ws`, "raftkv.v1");
@@ -175,7 +175,7 @@ for (const way of DIRECT) {
   });
 }
 
-Deno.test("a WebSocket opens at the root, and is refused at once under app.mount", async () => {
+Deno.test("a WebSocket opens when the app is served directly, but fails under Hono 4's app.mount", async () => {
   await using site = await mounted("app.mount");
   await using root = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
@@ -194,13 +194,13 @@ Deno.test("a WebSocket opens at the root, and is refused at once under app.mount
   assertEquals(await opens(site.url), false);
 });
 
-Deno.test("the app refuses the WebSocket of a foreign page", async () => {
+Deno.test("a WebSocket upgrade from a foreign Origin gets 403", async () => {
   await using kv = await RaftKV.open();
   const headers = { upgrade: "websocket", origin: FOREIGN };
   await assertFailure(await kv.node.app.request("/v1/ws", { headers }), 403, "forbidden_origin");
 });
 
-Deno.test("a large body without a token is refused before it has arrived", async () => {
+Deno.test("a large request without a token gets 401 before its body has been read completely", async () => {
   await using site = await mounted("Hono 5");
   await enableAuth(site.url);
   const body = new ReadableStream({ start: (stream) => stream.enqueue(new Uint8Array(20_000)) });
@@ -211,7 +211,7 @@ Deno.test("a large body without a token is refused before it has arrived", async
 const bodyOf = (length: number) => JSON.stringify({ value: "x".repeat(length) });
 
 for (const length of [30_000, 300_000]) {
-  Deno.test(`an arriving body of ${length} bytes waits for the budget, for a limited time`, async () => {
+  Deno.test(`a request body of ${length} bytes waits for the memory budget, and gets 429 if the wait times out`, async () => {
     const { service, put } = appUnderTest();
     const clock = new ManualClock();
     service.host = { ...service.host, clock };
@@ -232,7 +232,7 @@ for (const length of [30_000, 300_000]) {
   });
 }
 
-Deno.test("a burst of bodies that arrive in turn does not fill the budget with their parts", async () => {
+Deno.test("50 concurrent streamed uploads all succeed without deadlocking on the memory budget", async () => {
   const { service, request } = appUnderTest();
   service.budget = new ByteBudget(4 * 2 ** 20, service.host.clock);
   const bytes = new TextEncoder().encode(bodyOf(200_000));
@@ -248,7 +248,7 @@ Deno.test("a burst of bodies that arrive in turn does not fill the budget with t
 });
 
 for (const way of ROUTED) {
-  Deno.test(`under ${way}, middleware may read the body and set headers before the app`, async () => {
+  Deno.test(`when mounted via ${way}, outer middleware can read the request body and set response headers`, async () => {
     await using site = await mounted(way, requestId(), async (c, next) => {
       assertEquals(await c.req.json(), { value: 1 });
       await next();
@@ -258,7 +258,7 @@ for (const way of ROUTED) {
   });
 }
 
-Deno.test("mounted at the root, the app leaves other paths to the program", async () => {
+Deno.test("mounted at the root, the app leaves unknown paths to the outer application's routes", async () => {
   await using kv = await RaftKV.open();
   const app = new Hono().route("/", kv.node.app).post(
     "/echo",
@@ -268,7 +268,7 @@ Deno.test("mounted at the root, the app leaves other paths to the program", asyn
   assertEquals(await statusOf(app.request("/livez")), 200);
 });
 
-Deno.test("on the listener, a put and a get take the fastest router and no standard response", async () => {
+Deno.test("on the node's own listener, PUT and GET use RegExpRouter and return a string body instead of a Response", async () => {
   await using kv = await RaftKV.open();
   const request = { path: "/v1/kv/a", query: "", headers: new Map(), failure: null };
   const body = new TextEncoder().encode('{"value":1}');
@@ -280,7 +280,7 @@ Deno.test("on the listener, a put and a get take the fastest router and no stand
 });
 
 for (const way of DIRECT) {
-  Deno.test(`under ${way}, a browser is sent to the dashboard's URL with a slash`, async () => {
+  Deno.test(`when mounted via ${way}, a browser is redirected to the dashboard URL with a trailing slash`, async () => {
     await using site = await mounted(way);
     const response = await fetch(site.url, { headers: { accept: "text/html" } });
     assertEquals([await statusOf(response), response.url], [200, `${site.url}/`]);
@@ -288,7 +288,7 @@ for (const way of DIRECT) {
 }
 
 for (const way of DIRECT) {
-  Deno.test(`under ${way}, the bare URL opens the default database`, async () => {
+  Deno.test(`when mounted via ${way}, a KV Connect POST to the base URL opens the default Deno KV database`, async () => {
     await using site = await mounted(way);
     for (const url of [site.url, `${site.url}/`]) {
       const response = await fetch(url, { method: "POST", headers: { authorization: "Bearer a" } });
@@ -297,14 +297,14 @@ for (const way of DIRECT) {
   });
 }
 
-Deno.test("a HEAD request leaves no watch behind", async () => {
+Deno.test("HEAD /v1/watch does not leave a watch open", async () => {
   const { service, request } = appUnderTest();
   assertEquals(await statusOf(request("/v1/watch?key=a", { method: "HEAD" })), 200);
   assertEquals(service.monitor.streamedWatches, 0);
 });
 
 Deno.test(
-  "[system] the pages of a mounted app ask for nothing outside of it",
+  "[system] the dashboard, playground and API pages of a mounted app request nothing outside the base path",
   needs("chromium"),
   async () => {
     await using site = await mounted("Hono 5");

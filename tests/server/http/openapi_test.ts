@@ -28,7 +28,7 @@ const NOT_DOCUMENTED = ["/openapi.json", "/reference", "/*"];
 /** Pages, and the single health checks, which belong to etcd's API. */
 const OF_OTHERS = /^\/(ui\/|playground|(livez|readyz)\/)/;
 
-Deno.test("the document is valid OpenAPI 3.1", heavy, () => {
+Deno.test("/openapi.json is valid OpenAPI 3.1", heavy, () => {
   const validate = "({ Validator }, document) => new Validator().validate(document)";
   assertEquals(callLargePackage("@seriousme/openapi-schema-validator@2.11.0", validate, DOCUMENT), {
     valid: true,
@@ -37,7 +37,7 @@ Deno.test("the document is valid OpenAPI 3.1", heavy, () => {
   assertEquals(DOCUMENT.info.version, serverPackage.version);
 });
 
-Deno.test("every reference of the document leads somewhere, and every name is used once", () => {
+Deno.test("every $ref in /openapi.json resolves, and every operationId is unique", () => {
   const text = JSON.stringify(DOCUMENT);
   for (const [, kind, name] of text.matchAll(/"#\/components\/(\w+)\/([^"]+)"/g)) {
     const components: Readonly<Record<string, object>> = DOCUMENT.components;
@@ -48,7 +48,7 @@ Deno.test("every reference of the document leads somewhere, and every name is us
   assertEquals(ids.length, new Set(ids).size);
 });
 
-Deno.test("the document has every route that is served, with its methods, and no other", async () => {
+Deno.test("/openapi.json lists exactly the served routes and their methods", async () => {
   const { routes } = createApp(new FakeService(), { onInternalError: () => {} });
   const paths = [...new Set(routes.map(({ path }) => path.replace(/:\w+/, ":id")))];
   const served = paths
@@ -70,7 +70,7 @@ Deno.test("the document has every route that is served, with its methods, and no
   }
 });
 
-Deno.test("the document has every failure, under the status of the failure table", () => {
+Deno.test("/openapi.json documents every error code under its status from the FAILURES table", () => {
   assertEquals<unknown>(DOCUMENT["x-failures"], FAILURES);
   const ofRoutes = new Set(ROUTES.flatMap(failuresOf));
   const all = Object.keys(FAILURES).filter(isFailureCode);
@@ -84,7 +84,7 @@ Deno.test("the document has every failure, under the status of the failure table
   }
 });
 
-Deno.test("each response is as the table of operations declares it", async () => {
+Deno.test("each operation's response matches its declared response schema", async () => {
   const { service, request } = appUnderTest();
   const seen = new Set<string>();
   const hold = async (name: OperationName, route: string, body?: unknown) => {
@@ -150,7 +150,7 @@ Deno.test("each response is as the table of operations declares it", async () =>
   assertEquals(service.isStopping, false);
 });
 
-Deno.test("the reference shows every route, type and failure, and asks for nothing from elsewhere", async () => {
+Deno.test("/reference shows every operation, schema and error code, and loads no external resources", async () => {
   const answer = await request("/reference");
   assertEquals(answer.headers.get("content-type"), "text/html; charset=utf-8");
   assert(answer.headers.get("content-security-policy")?.startsWith("default-src 'none'"));

@@ -6,7 +6,7 @@ import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 const BROWSER = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
-Deno.test("whoever asks for HTML gets the page, and programs are told that nothing is here", async () => {
+Deno.test("GET / returns the dashboard to clients that accept HTML, and 404 to all others", async () => {
   const { request } = appUnderTest();
   const page = await request("/", { headers: { accept: BROWSER } });
   assertEquals([page.status, page.headers.get("content-type")], [200, "text/html; charset=utf-8"]);
@@ -20,7 +20,7 @@ Deno.test("whoever asks for HTML gets the page, and programs are told that nothi
   }
 });
 
-Deno.test("the page runs and asks for nothing but what its node serves", async () => {
+Deno.test("the dashboard's Content-Security-Policy allows only its own origin, and all its assets are served", async () => {
   const { request } = appUnderTest();
   const page = await request("/", { headers: { accept: BROWSER } });
   const policy = page.headers.get("content-security-policy")?.split("; ") ?? [];
@@ -38,7 +38,7 @@ Deno.test("the page runs and asks for nothing but what its node serves", async (
   for (const path of asked) assertEquals((await request(path)).status, 200, path);
 });
 
-Deno.test("a file is compressed only for clients that accept gzip", async () => {
+Deno.test("a dashboard asset is compressed only for clients that accept gzip", async () => {
   const { request } = appUnderTest();
   const get = (accepted: string) =>
     request("/ui/main.js", { headers: { "accept-encoding": accepted } });
@@ -50,7 +50,7 @@ Deno.test("a file is compressed only for clients that accept gzip", async () => 
   }
 });
 
-Deno.test("a browser that has a file gets 304", async () => {
+Deno.test("a dashboard asset returns 304 if If-None-Match has its ETag", async () => {
   const { request } = appUnderTest();
   const headers = { "if-none-match": (await request("/ui/main.js")).headers.get("etag")! };
   assertEquals((await request("/ui/main.js", { headers })).status, 304);

@@ -15,7 +15,7 @@ function reasonOf(nodeId: NodeId, roles: Partial<Configuration>): Promise<string
   return whyNotReady(Object.assign(new FakeService(), { nodeId, configuration }));
 }
 
-Deno.test("a member that replaces a voter is ready only once that voter no longer counts", async () => {
+Deno.test("a replacement member is not ready until joint consensus has removed the voter it replaces", async () => {
   const waiting = { learners: [NEW], candidates: [{ id: NEW, replaces: N3 }] };
   const replaced = { voters: [N1, N2, NEW] };
   const joint = { ...replaced, votersOutgoing: OLD };
@@ -25,13 +25,13 @@ Deno.test("a member that replaces a voter is ready only once that voter no longe
   assertEquals(await reasonOf(N2, joint), undefined);
 });
 
-Deno.test("a member that is added stays ready during its promotion", async () => {
+Deno.test("a newly added member is ready both as a learner and during its promotion to voter", async () => {
   const waiting = { learners: [NEW], candidates: [{ id: NEW, replaces: null }] };
   assertEquals(await reasonOf(NEW, waiting), undefined);
   assertEquals(await reasonOf(NEW, { voters: [...OLD, NEW], votersOutgoing: OLD }), undefined);
 });
 
-Deno.test("a node that begins to stop while its read waits is not ready", async () => {
+Deno.test("a node that starts to shut down during the readiness check's read reports stopping", async () => {
   const node = new FakeService();
   const reason = whyNotReady(node);
   Object.assign(node, { isStopping: true });

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { appUnderTest, assertFailure, keyIn } from "../app_under_test.ts";
 
-Deno.test("a value that was put comes back with its revisions", async () => {
+Deno.test("GET /kv/{key} returns the stored value with its revisions and version", async () => {
   const { put, request } = appUnderTest();
   const answer = await put("/kv/name", '{"value": "RaftKV"}');
   assertEquals(answer.status, 200);
@@ -24,7 +24,7 @@ Deno.test("a value that was put comes back with its revisions", async () => {
   });
 });
 
-Deno.test("the body is read as JSON whatever its content type", async () => {
+Deno.test("a PUT body is parsed as JSON regardless of its Content-Type", async () => {
   const { request } = appUnderTest();
   for (const type of ["application/x-www-form-urlencoded", "text/plain", "image/png"]) {
     const init = { method: "PUT", body: '{"value":1}', headers: { "content-type": type } };
@@ -32,7 +32,7 @@ Deno.test("the body is read as JSON whatever its content type", async () => {
   }
 });
 
-Deno.test("deleting says how many keys went away", async () => {
+Deno.test("DELETE /kv/{key} returns the number of deleted keys", async () => {
   const { put, request } = appUnderTest();
   await put("/kv/name", '{"value":1}');
   const first = await request("/kv/name", { method: "DELETE" });
@@ -42,7 +42,7 @@ Deno.test("deleting says how many keys went away", async () => {
   await assertFailure(await request("/kv/name"), 404, "key_not_found");
 });
 
-Deno.test("a key is what stands behind /kv/, decoded once", async () => {
+Deno.test("the key is the rest of the path after /kv/, percent-decoded once", async () => {
   const { service, put } = appUnderTest();
   const keys: readonly [path: string, key: string][] = [
     ["/kv/a", "a"],
@@ -69,7 +69,7 @@ Deno.test("a key is what stands behind /kv/, decoded once", async () => {
   }
 });
 
-Deno.test("keys of any characters come back as they were sent", async () => {
+Deno.test("keys with Unicode, quotes and control characters round-trip through PUT and GET", async () => {
   const { put, request } = appUnderTest();
   for (const key of ["é", "日本", '"quoted"', "a\\b", "line\nfeed", "\0", "\ufeffmark", "😀"]) {
     const path = `/kv/${encodeURIComponent(key)}`;
@@ -78,7 +78,7 @@ Deno.test("keys of any characters come back as they were sent", async () => {
   }
 });
 
-Deno.test("HEAD answers as GET without the body", async () => {
+Deno.test("HEAD /kv/{key} returns the same status as GET without a body", async () => {
   const { put, request } = appUnderTest();
   await put("/kv/name", '{"value":1}');
   const answer = await request("/kv/name", { method: "HEAD" });
@@ -87,7 +87,7 @@ Deno.test("HEAD answers as GET without the body", async () => {
   assertEquals((await request("/kv/none", { method: "HEAD" })).status, 404);
 });
 
-Deno.test("each answer tells which node speaks, whom it follows and at which revision", async () => {
+Deno.test("responses have raftkv-node, raftkv-leader, raftkv-term and raftkv-revision headers", async () => {
   const { service, put, request } = appUnderTest();
   const origin = (response: Response) =>
     ["node", "leader", "term", "revision"].map((name) => response.headers.get(`raftkv-${name}`));
@@ -98,7 +98,7 @@ Deno.test("each answer tells which node speaks, whom it follows and at which rev
   assertEquals(origin(await request("/kv/a")), ["n1", null, "7", "2"]);
 });
 
-Deno.test("no answer may be cached or taken for a page", async () => {
+Deno.test("responses are application/json with Cache-Control: no-store and X-Content-Type-Options: nosniff", async () => {
   const { put } = appUnderTest();
   const { headers } = await put("/kv/a", '{"value":"<script>"}');
   assertEquals(headers.get("cache-control"), "no-store");
@@ -106,7 +106,7 @@ Deno.test("no answer may be cached or taken for a page", async () => {
   assertEquals(headers.get("content-type"), "application/json");
 });
 
-Deno.test("reads are linearizable unless they ask for less", async () => {
+Deno.test("reads are linearizable by default and honor the consistency and timeout parameters", async () => {
   const { service, request } = appUnderTest();
   await request("/kv/a");
   await request("/kv?consistency=linearizable&timeout=2s");
@@ -118,7 +118,7 @@ Deno.test("reads are linearizable unless they ask for less", async () => {
   ]);
 });
 
-Deno.test("writes pass their timeout on", async () => {
+Deno.test("the timeout parameter of a write is passed to its proposal and defaults to 5 s", async () => {
   const { service, request } = appUnderTest();
   for (const timeout of ["1", "1ms", "500ms", "60s", "60000"]) {
     await request(`/kv/a?timeout=${timeout}`, { method: "DELETE" });
@@ -129,7 +129,7 @@ Deno.test("writes pass their timeout on", async () => {
   assertEquals(timeouts, [1, 1, 500, 60_000, 60_000, 5_000, 3_000]);
 });
 
-Deno.test("a write under an Idempotency-Key takes effect once and says that it was replayed", async () => {
+Deno.test("a repeated write with the same Idempotency-Key applies once and gets Idempotent-Replayed: true", async () => {
   const { request } = appUnderTest();
   const { session } = await (await request("/sessions", { method: "POST" })).json();
   const init = {
@@ -147,7 +147,7 @@ Deno.test("a write under an Idempotency-Key takes effect once and says that it w
   assertEquals((await (await request("/kv/a")).json()).version, 1);
 });
 
-Deno.test("an Idempotency-Key that stands for another request is refused", async () => {
+Deno.test("reusing an Idempotency-Key for a different request gets 422", async () => {
   const { request } = appUnderTest();
   const { session } = await (await request("/sessions", { method: "POST" })).json();
   const headers = { "idempotency-key": `${session}/1` };
@@ -156,7 +156,7 @@ Deno.test("an Idempotency-Key that stands for another request is refused", async
   await assertFailure(answer, 422, "idempotency_key_reused");
 });
 
-Deno.test("a forgotten session is refused", async () => {
+Deno.test("an Idempotency-Key with an unknown session gets 409 session_expired", async () => {
   const { request } = appUnderTest();
   const headers = { "idempotency-key": "99/1" };
   const answer = await request("/kv/a", { method: "PUT", body: '{"value":1}', headers });

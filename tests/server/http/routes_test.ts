@@ -21,7 +21,7 @@ const ROUTES: readonly [path: string, methods: readonly string[]][] = [
   ["/health", ["GET", "HEAD"]],
 ];
 
-Deno.test("a method that a path does not have gets 405 and the list of those it has", async () => {
+Deno.test("an unsupported method gets 405 with an Allow header that lists the path's methods", async () => {
   const { service, request } = appUnderTest();
   for (const [path, methods] of ROUTES) {
     const allow = [...methods, "OPTIONS"].sort().join(", ");
@@ -35,7 +35,7 @@ Deno.test("a method that a path does not have gets 405 and the list of those it 
   assertEquals(service.proposals, []);
 });
 
-Deno.test("OPTIONS lists the methods and lets no other origin in", async () => {
+Deno.test("OPTIONS lists the allowed methods and sends no CORS header to a foreign origin", async () => {
   const { request } = appUnderTest();
   for (const [path, methods] of ROUTES) {
     const headers = { origin: "http://other.test", "access-control-request-method": "PUT" };
@@ -46,7 +46,7 @@ Deno.test("OPTIONS lists the methods and lets no other origin in", async () => {
   }
 });
 
-Deno.test("the cluster's status has every member, reachable or not", async () => {
+Deno.test("/cluster/status lists every member, reachable or not", async () => {
   const { request, service: { monitor: { onsets } } } = appUnderTest();
   onsets.onEvent({ kind: "leader_elected", leaderId: "n2" as NodeId, term: 7 as Term });
   const silentSince = { timeMs: onsets.ofLink("n2" as NodeId)?.timeMs, isExact: false };
@@ -78,7 +78,7 @@ Deno.test("the cluster's status has every member, reachable or not", async () =>
   });
 });
 
-Deno.test("the leader is named with its URL, or there is none", async () => {
+Deno.test("/cluster/leader returns the leader's id, URL and term, or 503 no_leader", async () => {
   const { service, request } = appUnderTest();
   const answer = await request("/cluster/leader");
   assertEquals(await answer.json(), { id: "n2", url: "http://n2.test:8001", term: 7 });
@@ -86,7 +86,7 @@ Deno.test("the leader is named with its URL, or there is none", async () => {
   await assertFailure(await request("/cluster/leader"), 503, "no_leader");
 });
 
-Deno.test("a node is healthy while it knows a leader, has a state and does not stop", async () => {
+Deno.test("/health returns 503 with a reason if the node has no leader, lost its state, is stopping or was removed", async () => {
   const { service, request } = appUnderTest();
   const health = async () => {
     const answer = await request("/health");
@@ -116,7 +116,7 @@ Deno.test("a node is healthy while it knows a leader, has a state and does not s
   ]);
 });
 
-Deno.test("a session's id goes into the Idempotency-Key as it is", async () => {
+Deno.test("the session id from POST /sessions can be used unchanged in an Idempotency-Key", async () => {
   const { request } = appUnderTest();
   const { session, revision } = await (await request("/sessions", { method: "POST" })).json();
   assertEquals([typeof session, revision], ["string", 1]);

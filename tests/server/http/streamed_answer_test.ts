@@ -47,7 +47,7 @@ const listen = (handle: HttpHandler): Listener =>
   });
 const urlOf = ({ port }: Listener) => `http://127.0.0.1:${port}/`;
 
-Deno.test(`a streamed answer arrives whole`, heavy, async () => {
+Deno.test("a streamed response body arrives complete and in order", heavy, async () => {
   const listener = listen(() => ok(new Pieces(300).body));
   const bytes = await (await fetch(urlOf(listener))).bytes();
   await listener.close();
@@ -55,13 +55,13 @@ Deno.test(`a streamed answer arrives whole`, heavy, async () => {
   assert(bytes.every((byte, at) => byte === (Math.floor(at / PIECE_BYTES) & 0xff)));
 });
 
-Deno.test(`an answer whose source breaks does not look whole`, async () => {
+Deno.test("the client gets an error, not a truncated body, if a streamed response's source fails", async () => {
   const listener = listen(() => ok(new Pieces(300, 100).body));
   await assertRejects(async () => await (await fetch(urlOf(listener))).bytes());
   await listener.close();
 });
 
-Deno.test(`a slow client holds the source back, and closing ends it`, async () => {
+Deno.test("a slow client applies backpressure to a streamed response, and closing the listener cancels the source", async () => {
   const pieces = new Pieces(2_000);
   const listener = listen(() => ok(pieces.body));
   const response = await fetch(urlOf(listener));
@@ -85,7 +85,7 @@ Deno.test(`a slow client holds the source back, and closing ends it`, async () =
   });
 });
 
-Deno.test(`a backup is what the node's state is`, async () => {
+Deno.test("GET /v1/snapshot streams a linearizable backup that restores the node's keys and revision", async () => {
   const port = new FakeService();
   const app = createApp(port, { onInternalError: (error) => Promise.reject(error) });
   const listener = listen(listenerHandler(app));

@@ -41,7 +41,7 @@ async function put(app: AppUnderTest, key: string, value: unknown = 1): Promise<
   assertEquals((await app.put(`/v1/kv/${key}`, JSON.stringify({ value }))).status, 200);
 }
 
-Deno.test("a watch tells every revision that changed its keys, once, in order and whole", async () => {
+Deno.test("a watch emits one message with all matching events for each revision, in order", async () => {
   const app = appUnderTest();
   const { next, cancel } = await watching(app, "prefix=a&prevKv=true");
   assertEquals(await next(), { type: "bookmark", revision: 1 });
@@ -66,7 +66,7 @@ Deno.test("a watch tells every revision that changed its keys, once, in order an
   await cancel();
 });
 
-Deno.test("a watch from a past revision tells the past first, and goes on with the present", async () => {
+Deno.test("a watch from an old revision replays the history and then continues with live events", async () => {
   const app = appUnderTest();
   for (const key of ["a", "b", "a"]) await put(app, key);
   const { next, cancel } = await watching(app, "key=a&revision=2");
@@ -80,28 +80,32 @@ Deno.test("a watch from a past revision tells the past first, and goes on with t
   await cancel();
 });
 
-Deno.test("a watch that is not read costs nothing and misses nothing", heavy, async () => {
-  const app = appUnderTest();
-  const { history } = app.service.events;
-  const look = history.events.bind(history);
-  let looks = 0;
-  history.events = (query) => {
-    looks++;
-    return look(query);
-  };
-  const { next, cancel } = await watching(app, "prefix=");
-  await next();
-  for (let i = 0; i < 3_000; i++) await put(app, `k${i}`);
-  // A message or two are on their way; the rest was not even read from the store.
-  assert(looks < 10, `${looks} revisions were read ahead`);
-  for (let revision = 2; revision <= 3_001; revision++) {
-    const line = await next();
-    assertEquals([line?.revision, line?.events?.map(keyOf)], [revision, [`k${revision - 2}`]]);
-  }
-  await cancel();
-});
+Deno.test(
+  "a watch whose client is not reading does not read ahead, and later delivers every event",
+  heavy,
+  async () => {
+    const app = appUnderTest();
+    const { history } = app.service.events;
+    const look = history.events.bind(history);
+    let looks = 0;
+    history.events = (query) => {
+      looks++;
+      return look(query);
+    };
+    const { next, cancel } = await watching(app, "prefix=");
+    await next();
+    for (let i = 0; i < 3_000; i++) await put(app, `k${i}`);
+    // A message or two are on their way; the rest was not even read from the store.
+    assert(looks < 10, `${looks} revisions were read ahead`);
+    for (let revision = 2; revision <= 3_001; revision++) {
+      const line = await next();
+      assertEquals([line?.revision, line?.events?.map(keyOf)], [revision, [`k${revision - 2}`]]);
+    }
+    await cancel();
+  },
+);
 
-Deno.test("what was compacted before it was told is said to be, and nothing comes after", async () => {
+Deno.test("a watch that falls behind a compaction ends with a compacted message, and starting there gets 410", async () => {
   const app = appUnderTest();
   for (let i = 0; i < 5; i++) await put(app, "a", i);
   const compact = (revision: number) =>
@@ -129,7 +133,7 @@ Deno.test("what was compacted before it was told is said to be, and nothing come
   await after.cancel();
 });
 
-Deno.test("a watch of a revision to come tells nothing before it comes", async () => {
+Deno.test("a watch from a future revision emits no events before that revision", async () => {
   const app = appUnderTest();
   const { next, cancel } = await watching(app, "prefix=&revision=4&bookmark=1ms");
   let revisionThen = 0;
@@ -148,7 +152,7 @@ Deno.test("a watch of a revision to come tells nothing before it comes", async (
   await cancel();
 });
 
-Deno.test("bookmarks go on while nothing that is watched happens, and never overtake events", async () => {
+Deno.test("bookmarks advance while only unwatched keys change, and never get ahead of undelivered events", async () => {
   const app = appUnderTest();
   const { next, cancel } = await watching(app, "key=a&bookmark=1ms");
   await next();
@@ -164,7 +168,7 @@ Deno.test("bookmarks go on while nothing that is watched happens, and never over
   await cancel();
 });
 
-Deno.test("an idle watch names the leader, and ends when the node has none", async () => {
+Deno.test("an idle watch's bookmarks name the leader, and the watch ends when the node has no leader", async () => {
   const app = appUnderTest();
   await put(app, "a");
   const idle = await watching(app, "key=a&revision=3&bookmark=1ms");
@@ -182,7 +186,7 @@ Deno.test("an idle watch names the leader, and ends when the node has none", asy
   assertEquals(types, ["bookmark", "events", null]);
 });
 
-Deno.test("only puts, or only deletions, if asked", async () => {
+Deno.test("only=put and only=delete filter a watch's events by type", async () => {
   const app = appUnderTest();
   await put(app, "a");
   await app.request("/v1/kv/a", { method: "DELETE" });
@@ -195,7 +199,7 @@ Deno.test("only puts, or only deletions, if asked", async () => {
   }
 });
 
-Deno.test("as server-sent events, each message carries the id from which a browser goes on", async () => {
+Deno.test("server-sent watch events carry their revision as id, and Last-Event-ID resumes after it", async () => {
   const app = appUnderTest();
   await put(app, "a");
   await put(app, "a");
@@ -253,7 +257,7 @@ function cuttable(target: string) {
   };
 }
 
-Deno.test("an EventSource that lost its connection goes on where it was, by itself", async () => {
+Deno.test("an EventSource reconnects after a dropped connection without missing or repeating events", async () => {
   await using site = new InProcessCluster(IN_MEMORY);
   const node = await site.start();
   const way = cuttable(node.url);
@@ -289,7 +293,7 @@ Deno.test("an EventSource that lost its connection goes on where it was, by itse
   await way.close();
 });
 
-Deno.test("a client that leaves is waited for no longer", async () => {
+Deno.test("a watch stops waiting for events when its client cancels the response", async () => {
   const app = appUnderTest();
   const answer = await app.request("/v1/watch?key=a");
   const reader = answer.body!.getReader();
@@ -302,7 +306,7 @@ Deno.test("a client that leaves is waited for no longer", async () => {
   assertEquals(app.service.events.waitingCount, 0);
 });
 
-Deno.test("a watch over a socket ends with its node, and holds it up no longer than that", async () => {
+Deno.test("an open HTTP watch ends when its node closes and does not block the shutdown", async () => {
   await using site = new InProcessCluster(IN_MEMORY);
   const node = await site.start();
   const body = '{"value":1}';
@@ -327,7 +331,7 @@ Deno.test("a watch ends when its node stops", async () => {
   }
 });
 
-Deno.test("what cannot be watched is refused by name", async () => {
+Deno.test("invalid watch parameters and Last-Event-ID values get 400", async () => {
   const app = appUnderTest();
   for (
     const query of [

@@ -60,7 +60,7 @@ const { json: someJson } = fc.letrec<{ json: string }>((tie) => ({
   ),
 }));
 
-Deno.test("every JSON is read as the platform reads it", () => {
+Deno.test("JsonInput parses random JSON to the same values as JSON.parse", () => {
   fc.assert(fc.property(someJson, someSpace, (text, space) => {
     const padded = `${space}${text}${space}`;
     assertEquals(plain(read(padded).result), JSON.parse(padded));
@@ -77,7 +77,7 @@ const nearlyJson = fc.oneof(
   fc.string({ unit: fc.constantFrom(...'{}[]:,"\\ \n01-+.eEtrufalsn') }),
 );
 
-Deno.test("what is JSON, and what is not, is what the platform says", heavy, () => {
+Deno.test("JsonInput accepts and rejects the same inputs as JSON.parse", heavy, () => {
   fc.assert(
     fc.property(nearlyJson, (text) => {
       const isJson = isRead(() => JSON.parse(text));
@@ -98,7 +98,7 @@ function isRead(attempt: () => void): boolean {
   }
 }
 
-Deno.test("wherever a slice ends, the whole says the same", () => {
+Deno.test("JsonReader gives the same result or error for any slice size", () => {
   fc.assert(fc.property(fc.oneof(someJson, nearlyJson), fc.integer({ min: 1, max: 9 }), (
     text,
     units,
@@ -119,7 +119,7 @@ Deno.test("wherever a slice ends, the whole says the same", () => {
   }));
 });
 
-Deno.test("a value keeps each digit of its number; elsewhere a double will do if it can", () => {
+Deno.test("a number in the value field keeps its exact digits, while other fields use a double within the safe range", () => {
   fc.assert(fc.property(fc.oneof(someNumber, fc.double().map(String)), (number) => {
     fc.pre(/\d/.test(number));
     const { value, delta } = read(`{"value":${number},"delta":${number}}`).result as {
@@ -131,13 +131,13 @@ Deno.test("a value keeps each digit of its number; elsewhere a double will do if
   }));
 });
 
-Deno.test("an array or object as a value is kept as its text, with its depth", () => {
+Deno.test("an array or object in the value field is kept as RawJson text with its nesting depth", () => {
   const { result } = read('{"put": {"value": [1.0, {"2":1, "1":[]}, "a b" ]}, "x": [[1]]}');
   const value = new RawJson('[1.0, {"2":1, "1":[]}, "a b" ]', 3);
   assertEquals(result, { put: { value }, x: [[1]] });
 });
 
-Deno.test("nesting is read to the limit, outside of strings alone", () => {
+Deno.test("JsonInput rejects nesting deeper than BODY_DEPTH_MAX and ignores brackets inside strings", () => {
   const nested = (depth: number, inner: string) => "[".repeat(depth) + inner + "]".repeat(depth);
   assertEquals(
     read(nested(BODY_DEPTH_MAX, '"[["')).result,
@@ -149,27 +149,31 @@ Deno.test("nesting is read to the limit, outside of strings alone", () => {
   }
 });
 
-Deno.test("of a request no more parts are made than any may have, values aside", heavy, () => {
-  const ones = (count: number) => `[${"1,".repeat(count - 1)}1]`;
-  const whole = `{"value":${ones(100_000)},"x":${ones(REQUEST_PARTS_MAX - 2)}}`;
-  const cut = `{"id":7,"x":${ones(1_000_000)},"y":{"z":[{}]}}`;
-  for (const [text, isWhole] of [[whole, true], [cut, false]] as const) {
-    const input = read(text);
-    const demand = () => input.checkComplete(input.result, ["too_many_operations"]);
-    if (isWhole) demand();
-    else assertEquals(assertThrows(demand, ApiError).code, "too_many_operations");
-  }
-  const { x } = read(cut).result as { readonly x: readonly number[] };
-  assertEquals(x.length, REQUEST_PARTS_MAX - 2);
-  // In a frame of many messages each counts for itself.
-  const frame = read(`[${cut},${whole},{"id":8}]`);
-  const [first, second, third] = frame.result as readonly [unknown, unknown, unknown];
-  frame.checkComplete(second, []);
-  frame.checkComplete(third, []);
-  assertEquals(assertThrows(() => frame.checkComplete(first, []), ApiError).code, "invalid_body");
-  assertEquals(third, { id: 8 });
-  assertEquals(assertThrows(() => read(ones(1_000_000)), ApiError).code, "invalid_body");
-});
+Deno.test(
+  "JsonInput builds at most REQUEST_PARTS_MAX elements per request, not counting those inside values",
+  heavy,
+  () => {
+    const ones = (count: number) => `[${"1,".repeat(count - 1)}1]`;
+    const whole = `{"value":${ones(100_000)},"x":${ones(REQUEST_PARTS_MAX - 2)}}`;
+    const cut = `{"id":7,"x":${ones(1_000_000)},"y":{"z":[{}]}}`;
+    for (const [text, isWhole] of [[whole, true], [cut, false]] as const) {
+      const input = read(text);
+      const demand = () => input.checkComplete(input.result, ["too_many_operations"]);
+      if (isWhole) demand();
+      else assertEquals(assertThrows(demand, ApiError).code, "too_many_operations");
+    }
+    const { x } = read(cut).result as { readonly x: readonly number[] };
+    assertEquals(x.length, REQUEST_PARTS_MAX - 2);
+    // In a frame of many messages each counts for itself.
+    const frame = read(`[${cut},${whole},{"id":8}]`);
+    const [first, second, third] = frame.result as readonly [unknown, unknown, unknown];
+    frame.checkComplete(second, []);
+    frame.checkComplete(third, []);
+    assertEquals(assertThrows(() => frame.checkComplete(first, []), ApiError).code, "invalid_body");
+    assertEquals(third, { id: 8 });
+    assertEquals(assertThrows(() => read(ones(1_000_000)), ApiError).code, "invalid_body");
+  },
+);
 
 /** Bodies of about the largest size that are slow to look into. */
 const HEAVY = {
@@ -190,7 +194,7 @@ const HEAVY = {
 } as const;
 
 Deno.test(
-  "a body of the largest size, whatever is in it, is read by as many slices as it has room for",
+  "JsonReader reads worst-case bodies of the maximum size in slices of bounded length",
   heavy,
   async () => {
     for (const [name, [operations, status, code]] of Object.entries(HEAVY)) {
@@ -247,7 +251,7 @@ function assertSameVerdict(text: string, units: number): void {
 }
 
 Deno.test(
-  "the validator accepts and refuses as the tokens do, and names the same place",
+  "JsonReader's validate-only mode gives the same verdict and error position as full tokenizing",
   heavy,
   () => {
     const filler = fc.tuple(fc.constantFrom("a", "é", "😀", "\\n"), fc.nat(1_200))
@@ -266,20 +270,37 @@ Deno.test(
   },
 );
 
-Deno.test("the validator agrees with the tokens on every character in every state", heavy, () => {
-  const values = ['"\\u00e9\\n"', "-10.25e+10", "0.5E1", "-0", "true", "false", "null", "[]", "{}"];
-  const characters = [...Array.from({ length: 129 }, (_, code) => String.fromCharCode(code)), "😀"];
-  for (const text of values.flatMap((value) => [`[${value},1]`, `{"\\t":${value},"":1}`])) {
-    for (let at = 0; at <= text.length; at++) {
-      assertSameVerdict(text.slice(0, at), SLICE_UNITS);
-      for (const each of characters) {
-        assertSameVerdict(text.slice(0, at) + each + text.slice(at), SLICE_UNITS);
+Deno.test(
+  "JsonReader's validate-only mode matches full tokenizing for any character inserted at any position",
+  heavy,
+  () => {
+    const values = [
+      '"\\u00e9\\n"',
+      "-10.25e+10",
+      "0.5E1",
+      "-0",
+      "true",
+      "false",
+      "null",
+      "[]",
+      "{}",
+    ];
+    const characters = [
+      ...Array.from({ length: 129 }, (_, code) => String.fromCharCode(code)),
+      "😀",
+    ];
+    for (const text of values.flatMap((value) => [`[${value},1]`, `{"\\t":${value},"":1}`])) {
+      for (let at = 0; at <= text.length; at++) {
+        assertSameVerdict(text.slice(0, at), SLICE_UNITS);
+        for (const each of characters) {
+          assertSameVerdict(text.slice(0, at) + each + text.slice(at), SLICE_UNITS);
+        }
       }
     }
-  }
-});
+  },
+);
 
-Deno.test("a value is stored without the white space between its tokens, and with all other", () => {
+Deno.test("storedValueOf strips whitespace between JSON tokens but keeps whitespace inside strings", () => {
   fc.assert(fc.property(someJson, (text) => {
     const { value } = read(`{"value":[${text}]}`).result as { readonly value: unknown };
     const compact = `[${text}]`.replace(/("(?:[^"\\]|\\.)*")|[ \t\n\r]/g, "$1");

@@ -6,7 +6,7 @@ import { printKey } from "@raftkv/core/deno-kv";
 import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
-Deno.test("a search finds what is shown of a key or value, and the keys below one that it names", async () => {
+Deno.test("search matches the displayed form of Deno KV keys and values, and a full key also finds the keys under it", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   using kv = await openRemote(node.url);
@@ -33,7 +33,7 @@ Deno.test("a search finds what is shown of a key or value, and the keys below on
   assertEquals(await found('"drinks"', { prefix: "deno/default/'drinks'/" }), []);
 });
 
-Deno.test("a part that is a URL is one folder, unless the request names a delimiter", async () => {
+Deno.test("folder listing does not split a Deno KV key part at its slashes unless a delimiter is given", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   using kv = await openRemote(node.url);

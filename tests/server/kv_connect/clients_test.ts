@@ -26,7 +26,7 @@ await kv.enqueue(1).catch((error) => console.log(error.message));
 process.exit();`;
 
 Deno.test(
-  "[system] over TLS and with a token, Node reads what Deno wrote, in each version of the protocol",
+  "[system] the Node.js Deno KV client reads Deno's writes over TLS with a token, and commits with protocol versions 1 to 3",
   needs("node"),
   async () => {
     await using site = new InProcessCluster();
@@ -78,7 +78,7 @@ console.log((await kv.get(["node"])).value[0]);
 process.exit();`;
 
 Deno.test(
-  "[system] Deno and Node read each other's dates, buffers and errors",
+  "[system] the Deno and Node.js KV clients read each other's dates, typed arrays and errors",
   needs("node"),
   async () => {
     await using site = new InProcessCluster();

@@ -35,25 +35,33 @@ function finish<Result>(steps: Steps<Result>): { result: Result; count: number }
 
 const DELETION = { key: "\x14".repeat(2_048), mutationType: MUTATION_TYPE.delete };
 
-Deno.test("JSON and V8's format convert into each other, wherever a step ends", heavy, () => {
-  fc.assert(fc.property(fc.json({ stringUnit: "binary" }), fc.nat(60), (json, shift) => {
-    const text = `["${
-      "a".repeat(STEP_BYTES - shift)
-    }", ${json}, {"b":1,"__proto__":2,"1":3,"b":4}]`;
-    const value = JSON.parse(text);
-    assertEquals(deserialize(finish(v8OfLargeJson(text)).result), value);
-    assertEquals(finish(readableOfV8(serialize(value))).result?.text, JSON.stringify(value));
-  }));
-});
+Deno.test(
+  "incremental conversion between JSON and V8 serialization is correct wherever a step boundary falls",
+  heavy,
+  () => {
+    fc.assert(fc.property(fc.json({ stringUnit: "binary" }), fc.nat(60), (json, shift) => {
+      const text = `["${
+        "a".repeat(STEP_BYTES - shift)
+      }", ${json}, {"b":1,"__proto__":2,"1":3,"b":4}]`;
+      const value = JSON.parse(text);
+      assertEquals(deserialize(finish(v8OfLargeJson(text)).result), value);
+      assertEquals(finish(readableOfV8(serialize(value))).result?.text, JSON.stringify(value));
+    }));
+  },
+);
 
-Deno.test("a value of many parts takes many steps, in both directions", heavy, () => {
-  const value = [[Array.from({ length: 30_000 }, () => [])]];
-  const [json, v8] = [JSON.stringify(value), serialize(value)];
-  assert(finish(readableOfV8(v8)).count >= v8.length / STEP_BYTES - 2);
-  assert(finish(v8OfLargeJson(json)).count >= (json.length + v8.length) / STEP_BYTES - 2);
-});
+Deno.test(
+  "converting a large value between JSON and V8 serialization yields about every STEP_BYTES, in both directions",
+  heavy,
+  () => {
+    const value = [[Array.from({ length: 30_000 }, () => [])]];
+    const [json, v8] = [JSON.stringify(value), serialize(value)];
+    assert(finish(readableOfV8(v8)).count >= v8.length / STEP_BYTES - 2);
+    assert(finish(v8OfLargeJson(json)).count >= (json.length + v8.length) / STEP_BYTES - 2);
+  },
+);
 
-Deno.test("a long string is escaped in steps, and only while its JSON fits in a value", () => {
+Deno.test("readableOfV8 escapes a long string incrementally and gives up once its JSON exceeds the value size limit", () => {
   const text = `\n${"😀".repeat(STEP_BYTES)}\ud800`;
   for (const value of [text, { [text]: text }]) {
     assertEquals(finish(readableOfV8(serialize(value))).result?.text, JSON.stringify(value));
@@ -61,7 +69,7 @@ Deno.test("a long string is escaped in steps, and only while its JSON fits in a 
   assertEquals(finish(readableOfV8(serialize(["\x01".repeat(1e6)]))), { result: null, count: 22 });
 });
 
-Deno.test("keys are translated once, and only until the write is too large", () => {
+Deno.test("commandOf translates each Deno KV key once and stops as soon as the write exceeds the size limit", () => {
   let keys = 0;
   const database = new class extends Database {
     override keyOf(tuple: string): Key {
@@ -75,7 +83,7 @@ Deno.test("keys are translated once, and only until the write is too large", () 
   assertEquals(keys, 119);
 });
 
-Deno.test("the token is checked before a large body, and unknown fields are limited", async () => {
+Deno.test("KV Connect checks the token before decoding a large body, and rejects too many unknown protobuf fields", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, data: ":memory:" });
   const body = new Uint8Array(40_000).fill(0x78);
@@ -93,7 +101,7 @@ Deno.test("the token is checked before a large body, and unknown fields are limi
   }
 });
 
-Deno.test("a write with every field at its most repetitions is decoded", () => {
+Deno.test("an AtomicWrite with the maximum number of checks and fully populated mutations round-trips", () => {
   const data = Uint8Array.of(1);
   const mutation = {
     key: "k",
@@ -111,7 +119,7 @@ Deno.test("a write with every field at its most repetitions is decoded", () => {
   assertEquals(ATOMIC_WRITE.decode(ATOMIC_WRITE.encode(write)), write);
 });
 
-Deno.test("a read that pauses shows one revision", async () => {
+Deno.test("a getMany that yields partway still returns all entries from one revision", async () => {
   await using site = new InProcessCluster();
   using kv = await openRemote((await site.start({ data: ":memory:" })).url);
   const keys = Array.from({ length: 8 }, (_, at) => [at]);
@@ -156,7 +164,7 @@ function heldWrites(changes: Partial<DatabaseNode> = {}) {
   return { proposals, write };
 }
 
-Deno.test("large writes wait for a window of 4 MiB, which small ones pass", async () => {
+Deno.test("large atomic writes wait while 4 MiB are in flight, and small writes bypass them", async () => {
   const { proposals, write } = heldWrites();
   const written = [1e6, 1e6, 1e6, 1e6, 1e6, 100].map((sizeBytes) => write(sizeBytes));
   await until("the window to fill", () => proposals.length >= 5);
@@ -167,7 +175,7 @@ Deno.test("large writes wait for a window of 4 MiB, which small ones pass", asyn
   await Promise.all(written);
 });
 
-Deno.test("a write waits for a cluster version that is about to be committed", async () => {
+Deno.test("an atomic write waits for a pending cluster version upgrade and then succeeds", async () => {
   let questions = 0;
   const { proposals, write } = heldWrites({ isUpgrading: () => ++questions < 3 });
   const written = write(1);

@@ -12,22 +12,26 @@ import { heavy } from "../../support/heavy.ts";
 
 const LARGE = new Uint8Array(60_000);
 
-Deno.test("watches that nobody reads leave room for writes and lists", heavy, async () => {
-  await using site = new InProcessCluster();
-  using kv = await openRemote((await site.start({ data: ":memory:" })).url);
-  const readers = Array.from({ length: 4 }, () => kv.watch([["large"]]).getReader());
-  await Promise.all(readers.map((reader) => reader.read()));
-  for (let round = 0; round < 50; round++) {
-    await kv.atomic().set(["large"], LARGE).set([round], LARGE).commit();
-  }
-  const lists = await Promise.all(
-    Array.from({ length: 6 }, () => Array.fromAsync(kv.list({ prefix: [] }))),
-  );
-  assertEquals(lists.map(({ length }) => length), Array(6).fill(51));
-  await Promise.all(readers.map((reader) => reader.cancel()));
-});
+Deno.test(
+  "unread Deno KV watches do not block writes and lists on the same connection",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    using kv = await openRemote((await site.start({ data: ":memory:" })).url);
+    const readers = Array.from({ length: 4 }, () => kv.watch([["large"]]).getReader());
+    await Promise.all(readers.map((reader) => reader.read()));
+    for (let round = 0; round < 50; round++) {
+      await kv.atomic().set(["large"], LARGE).set([round], LARGE).commit();
+    }
+    const lists = await Promise.all(
+      Array.from({ length: 6 }, () => Array.fromAsync(kv.list({ prefix: [] }))),
+    );
+    assertEquals(lists.map(({ length }) => length), Array(6).fill(51));
+    await Promise.all(readers.map((reader) => reader.cancel()));
+  },
+);
 
-Deno.test("large lists that nobody reads delay no other list", async () => {
+Deno.test("large list responses that clients do not read do not block other lists", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:", "memory-bytes": "512MiB" });
   using kv = await openRemote(url);
@@ -46,7 +50,7 @@ Deno.test("large lists that nobody reads delay no other list", async () => {
   await Promise.all(unread.map((stream) => once(stream.resume(), "end")));
 });
 
-Deno.test("watches share the encoding of a large value, and many reads of it take several slices", async () => {
+Deno.test("watches share one encoded buffer for a large value, and 100 reads of it are spread over scheduler slices", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   await site.connect(node).put("deno/app/true", LARGE);

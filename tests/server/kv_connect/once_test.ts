@@ -12,7 +12,7 @@ import { slow } from "../../support/needs.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
-  "[system] transfers and counters count once while leaders are killed and stopped",
+  "[system] Deno KV transfers and counter updates apply exactly once while leaders are killed and stopped",
   slow,
   () => failOver({ rounds: 1 }),
 );
@@ -38,7 +38,7 @@ async function relay(
 
 for (const way of ["node", "proxy"]) {
   Deno.test(
-    `a sum or a checked write whose response from a ${way} is lost fails, and a plain set repeats`,
+    `when a ${way}'s response is lost, a sum or checked write fails without a retry, while a plain set is retried`,
     heavy,
     async () => {
       await using site = new InProcessCluster();
@@ -65,7 +65,7 @@ for (const way of ["node", "proxy"]) {
   );
 }
 
-Deno.test("a write that is refused after the head of its response fails, too", async () => {
+Deno.test("an atomic write that is rejected after the response headers were sent still fails at the client", async () => {
   await using site = new InProcessCluster();
   using kv = await openRemote((await site.start()).url);
   await kv.set(["first"], 1);
@@ -87,22 +87,26 @@ Deno.test("a write that is refused after the head of its response fails, too", a
   );
 });
 
-Deno.test("a node whose session the store has dropped opens another", heavy, async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ data: ":memory:" });
-  using kv = await openRemote(node.url);
-  await kv.atomic().sum(["n"], 1n).commit();
-  await Promise.all(
-    Array.from(
-      { length: LIMITS.sessionsMax },
-      () => node.fetch(new Request(`${node.url}/sessions`, { method: "POST" })),
-    ),
-  );
-  await kv.atomic().sum(["n"], 1n).commit();
-  assertEquals((await kv.get(["n"])).value, new Deno.KvU64(2n));
-});
+Deno.test(
+  "a node opens a new deduplication session for Deno KV writes after the store evicts its old one",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const node = await site.start({ data: ":memory:" });
+    using kv = await openRemote(node.url);
+    await kv.atomic().sum(["n"], 1n).commit();
+    await Promise.all(
+      Array.from(
+        { length: LIMITS.sessionsMax },
+        () => node.fetch(new Request(`${node.url}/sessions`, { method: "POST" })),
+      ),
+    );
+    await kv.atomic().sum(["n"], 1n).commit();
+    assertEquals((await kv.get(["n"])).value, new Deno.KvU64(2n));
+  },
+);
 
-Deno.test("no sequence makes the store drop the result of one that is still in use", async () => {
+Deno.test("SessionPool switches to a new session rather than evict the stored result of a write still in flight", async () => {
   let opened = 0;
   const pool = new SessionPool(() => Promise.resolve(++opened), new ManualClock());
   const slow = await pool.acquire();
@@ -112,7 +116,7 @@ Deno.test("no sequence makes the store drop the result of one that is still in u
   assertEquals(await pool.acquire(), { session: 1, sequence: LIMITS.sessionAnswersMax + 1 });
 });
 
-Deno.test("a node leaves a session in which no write has succeeded for long", async () => {
+Deno.test("SessionPool opens a new session if no write has succeeded in the current one for a long time", async () => {
   let opened = 0;
   const clock = new ManualClock();
   const pool = new SessionPool(() => Promise.resolve(++opened), clock);

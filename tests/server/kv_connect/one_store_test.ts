@@ -35,7 +35,7 @@ const PAIRS: readonly (readonly [Deno.KvKey, unknown, string, unknown])[] = [
   [[42, false, true], 3, "21c045(42)/false/true", 3],
 ];
 
-Deno.test("the store shows the keys and values of a database as text and JSON, with their history", async () => {
+Deno.test("the native API reads Deno KV writes as text keys and JSON values, also at old revisions", async () => {
   await using site = new InProcessCluster();
   const { node, store, database } = await open(site);
   using kv = database;
@@ -54,7 +54,7 @@ Deno.test("the store shows the keys and values of a database as text and JSON, w
   );
 });
 
-Deno.test("a database shows what the store writes into its folder, and passes over keys of another form", async () => {
+Deno.test("Deno KV sees native writes under its database's prefix and skips keys that are not valid Deno KV keys", async () => {
   await using site = new InProcessCluster();
   const { node, store, database } = await open(site);
   using kv = database;
@@ -73,7 +73,7 @@ Deno.test("a database shows what the store writes into its folder, and passes ov
   }
 });
 
-Deno.test("keys of all kinds have Deno's order", async () => {
+Deno.test("keys with parts of all types are listed in the same order as in Deno's local database", async () => {
   await using site = new InProcessCluster();
   using kv = (await open(site)).database;
   using local = await Deno.openKv(":memory:");
@@ -88,7 +88,7 @@ Deno.test("keys of all kinds have Deno's order", async () => {
   assertEquals(await all(kv, { batchSize: 7 }), await all(local));
 });
 
-Deno.test("the longest keys, the largest writes and shared objects outlive a snapshot and a restart", async () => {
+Deno.test("the longest keys, the largest writes and shared object references survive a snapshot and a restart", async () => {
   await using site = new InProcessCluster();
   const { node, listed, database } = await open(site);
   using kv = database;
@@ -116,7 +116,7 @@ Deno.test("the longest keys, the largest writes and shared objects outlive a sna
   assertStrictEquals(first, second);
 });
 
-Deno.test("a key ends with the versionstamp of its write, and expires", async () => {
+Deno.test("commitVersionstamp puts the write's versionstamp into the key, and expireIn expires a key", async () => {
   await using site = new InProcessCluster();
   using kv = (await open(site)).database;
   const { versionstamp } = await kv.set(["log", kv.commitVersionstamp()], 1, {
@@ -128,7 +128,7 @@ Deno.test("a key ends with the versionstamp of its write, and expires", async ()
 });
 
 Deno.test(
-  "a thousand watches of ten keys share one connection, and see the writes of both interfaces",
+  "1,000 Deno KV watches on one connection see both Deno KV and native writes, and are freed on cancel",
   heavy,
   async () => {
     await using site = new InProcessCluster();

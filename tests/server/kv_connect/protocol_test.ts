@@ -46,7 +46,7 @@ function post(node: RunningNode, [path, body, headers]: Call, token = "any"): Pr
   return node.fetch(new Request(`${node.url}/deno/${path}`, init));
 }
 
-Deno.test("the metadata has the newest common version, and an id for each database", async () => {
+Deno.test("the metadata exchange picks the highest common protocol version and returns a distinct id per database", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const open = async (name: string, body = "") => await (await post(node, [name, body])).json();
@@ -108,7 +108,7 @@ Deno.test("a bad request gets 400 with its reason, and changes nothing", async (
 });
 
 Deno.test(
-  "no damaged request causes an unexpected error, or stores what cannot be read",
+  "randomly corrupted requests get 200 or 400, cause no internal error and store nothing unreadable",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -140,7 +140,7 @@ Deno.test(
   },
 );
 
-Deno.test("a write names the checks that fail", async () => {
+Deno.test("atomic_write returns the indexes of the failed checks", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const output = async (call: Call) =>
@@ -156,7 +156,7 @@ Deno.test("a write names the checks that fail", async () => {
   });
 });
 
-Deno.test("a token reaches the keys of its roles and no others, and its watch ends with it", async () => {
+Deno.test("a token can access only the Deno KV keys that its roles allow, and revoking it ends its watch", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   await root.auth.putRole("own", {

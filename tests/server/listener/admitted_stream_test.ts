@@ -9,14 +9,14 @@ const ENDLESS = {
   close() {},
 };
 
-Deno.test("the cost of a read grows with its bytes", async () => {
+Deno.test("AdmittedStream charges each read a base cost plus a cost proportional to its bytes", async () => {
   const costs: number[] = [];
   const stream = new AdmittedStream(ENDLESS, (cost) => (costs.push(cost), null));
   for (const units of [1, 100]) await stream.read(new Uint8Array(units * BYTES_PER_COST));
   assertEquals(costs, [READ_COST + 1, READ_COST + 100]);
 });
 
-Deno.test("a read fails if its connection is closed while it waits", async () => {
+Deno.test("an AdmittedStream read rejects if the stream is closed while the read waits for admission", async () => {
   const turn = Promise.withResolvers<void>();
   const stream = new AdmittedStream(ENDLESS, () => turn.promise);
   const read = stream.read(new Uint8Array(1));

@@ -32,7 +32,7 @@ Deno.test("a node chooses HTTP/2 whenever a client offers it", async () => {
   assertEquals(chosen, ["h2", "h2", "h2", "http/1.1"]);
 });
 
-Deno.test("a WebSocket of Deno opens beside its fetch over HTTP/2", async () => {
+Deno.test("a Deno HttpClient that fetches over HTTP/2 can also open a WebSocket to the node", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ ...site.tls, ...IN_MEMORY });
   using client = Deno.createHttpClient({ caCerts: [site.read("ca.crt")] });
@@ -46,7 +46,7 @@ Deno.test("a WebSocket of Deno opens beside its fetch over HTTP/2", async () => 
 });
 
 Deno.test(
-  "[system] curl writes, reads and is refused over TLS, in either protocol",
+  "[system] curl over TLS can write and read a large value and gets body_too_large above the limit, on HTTP/2 and 1.1",
   needs("curl"),
   async () => {
     await using site = new InProcessCluster();
@@ -67,7 +67,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the dashboard writes and follows changes over TLS",
+  "[system] the dashboard edits a key and shows live changes over TLS",
   needs("chromium"),
   async () => {
     await using site = new InProcessCluster();

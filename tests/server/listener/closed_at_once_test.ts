@@ -31,7 +31,7 @@ async function soon(closed: Promise<unknown>): Promise<boolean> {
   return isClosed;
 }
 
-Deno.test(`a peer whose socket is not wanted hears so at once`, async () => {
+Deno.test("a dialing peer promptly sees the close if the node terminates its WebSocket on accept", async () => {
   const listener = listen(OPTIONS);
   const closed = Promise.withResolvers<string>();
   const socket = dialWs(`ws://127.0.0.1:${listener.port}${PEER_PATH}`);
@@ -41,7 +41,7 @@ Deno.test(`a peer whose socket is not wanted hears so at once`, async () => {
 });
 
 for (const end of ["close", "terminate"] as const) {
-  Deno.test(`a client whose socket is not wanted hears so at once, by ${end}`, async () => {
+  Deno.test(`a WebSocket client promptly sees the close if the node calls ${end} on accept`, async () => {
     const onClientSocket = (socket: ClientSocket) =>
       end === "close" ? socket.close(1013, "Not yet") : socket.terminate();
     const listener = listen({ ...OPTIONS, onClientSocket });

@@ -136,7 +136,7 @@ async function allAfter(port: number, bytes: Uint8Array): Promise<string> {
   return await new Response(client.readable).text();
 }
 
-Deno.test("a full port answers a probe, a joining node or an operator, and closes its connection", async () => {
+Deno.test("at the connection limit, health, membership, status and metrics requests are served and then disconnected", async () => {
   await using port = await serveFull();
   const ofOperators = ["/metrics", "/cluster/status", "/v1/node/clients"];
   for (const path of ["/livez", "/readyz", "/health", "/cluster/members", ...ofOperators]) {
@@ -146,7 +146,7 @@ Deno.test("a full port answers a probe, a joining node or an operator, and close
   }
 });
 
-Deno.test("a full port closes the connection of a client without a response", async () => {
+Deno.test("at the connection limit, ordinary HTTP, WebSocket and HTTP/2 clients are disconnected without a response", async () => {
   await using port = await serveFull();
   const upgrade = `GET ${WEBSOCKET_PATH} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n` +
     `Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==`;
@@ -157,7 +157,7 @@ Deno.test("a full port closes the connection of a client without a response", as
   assertEquals(port.seen.paths, ["/slow"]);
 });
 
-Deno.test("a connection that is displaced before its first request may still prove a probe", async () => {
+Deno.test("a connection displaced at the connection limit before its first request can still send a health probe", async () => {
   await using port = serve({ limits: { ...LISTENER_LIMITS, connectionsMax: 1 } });
   const probe = port.clients.use(await rawConnect(port.listener.port));
   assertEquals((await rawExchange(port.listener.port, head("GET /"))).status, 200);
@@ -165,7 +165,7 @@ Deno.test("a connection that is displaced before its first request may still pro
   assertEquals((await readAnswer(probe)).status, 200);
 });
 
-Deno.test("a full port keeps a peer, and ends those that stay silent", async () => {
+Deno.test("at the connection limit, a peer connection is kept and silent connections are closed", async () => {
   const clock = new ManualClock();
   await using port = await serveFull({ host: { ...systemHost, clock } });
   const peer = new WebSocket(`ws://127.0.0.1:${port.listener.port}${PEER_PATH}`);
@@ -183,7 +183,7 @@ Deno.test("a full port keeps a peer, and ends those that stay silent", async () 
   await new Promise((resolve) => peer.onclose = resolve);
 });
 
-Deno.test("a full port agrees on no HTTP/2, so that a client of gRPC tries another node", async () => {
+Deno.test("at the connection limit, ALPN does not select HTTP/2, so that gRPC clients try another node", async () => {
   await using tls = await withCertificates();
   await using free = serve({ credentials: tls.credentials });
   await using full = await serveFull({ credentials: tls.credentials });
@@ -210,7 +210,7 @@ function stalling(remoteAddress: string, events: string[]): IncomingConnection {
   return { remoteAddress, stream: { read, write, close, closeWrite: () => Promise.resolve() } };
 }
 
-Deno.test("the clients of one host displace each other in the reserve, and no other host", () => {
+Deno.test("in a full PortReserve, a host's new connections evict only that host's own connections", () => {
   const reserve = new PortReserve(new ManualClock());
   const events: string[] = [];
   for (const address of ["peer", "a", "a", "a", "a"]) {
@@ -219,7 +219,7 @@ Deno.test("the clients of one host displace each other in the reserve, and no ot
   assertEquals([events, reserve.size], [["a ends", "a ends"], 3]);
 });
 
-Deno.test("the reserve stays within the limit of open files", () => {
+Deno.test("OpenFiles keeps the reserved connections within the file descriptor limit", () => {
   for (const limit of [40, 70, 256, 1_024]) {
     let open = 0;
     const freeDescriptors = (_: string, countMax: number) => Math.min(countMax, limit - open);
@@ -231,7 +231,7 @@ Deno.test("the reserve stays within the limit of open files", () => {
   }
 });
 
-Deno.test("handshakes begin a few in each round, and their addresses take turns", async () => {
+Deno.test("TLS handshakes start in limited batches per round and alternate between client addresses", async () => {
   await using tls = await withCertificates();
   const { host, runSlice } = hostAtRest();
   const server = new TlsServer(tls.credentials, host);
@@ -255,7 +255,7 @@ Deno.test("handshakes begin a few in each round, and their addresses take turns"
   await Promise.allSettled(accepted);
 });
 
-Deno.test("clients that stall in their handshake hold up no other", async () => {
+Deno.test("clients that stall in their TLS handshake do not block other clients' handshakes", async () => {
   await using tls = await withCertificates();
   const limits = { ...LISTENER_LIMITS, headersMsMax: 3_600_000 };
   await using port = serve({ credentials: tls.credentials, limits });
@@ -266,7 +266,7 @@ Deno.test("clients that stall in their handshake hold up no other", async () => 
   assertEquals(await tls.shakeHands(port.listener.port), "h2");
 });
 
-Deno.test("a request does not wait behind the handshakes that have not begun", async () => {
+Deno.test("a plain HTTP request does not wait behind queued TLS handshakes", async () => {
   await using tls = await withCertificates();
   const { host, runSlice } = hostAtRest();
   await using port = serve({ host, credentials: tls.credentials });
@@ -280,7 +280,7 @@ Deno.test("a request does not wait behind the handshakes that have not begun", a
   while (runSlice());
 });
 
-Deno.test("one renewal of a read needs no further turn", () => {
+Deno.test("RequestQueue starts one lease renewal per socket read without waiting for admission", () => {
   const queue = new RequestQueue({ host: systemHost, admit: () => new Promise(() => {}) });
   const begun: string[] = [];
   for (const path of ["/v1/watch", "/v1/leases/1/keepalive", "/v1/leases/2/keepalive"]) {
@@ -301,7 +301,7 @@ const URGENT_PATHS = [
   "/etcdserverpb.Lease/LeaseKeepAlive",
 ];
 
-Deno.test("probes and renewals overtake the requests that wait on their HTTP/2 connection", async () => {
+Deno.test("health probes and lease renewals overtake queued requests on the same HTTP/2 connection", async () => {
   await using port = serve();
   const session = connect(`http://127.0.0.1:${port.listener.port}`);
   const get = (path: string) => text(session.request({ ":path": path }).end());
@@ -317,7 +317,7 @@ Deno.test("probes and renewals overtake the requests that wait on their HTTP/2 c
   await new Promise<void>((resolve) => session.close(resolve));
 });
 
-Deno.test("a renewal does not overtake a grant on its HTTP/2 connection", async () => {
+Deno.test("a lease renewal does not overtake a lease grant on the same HTTP/2 connection", async () => {
   await using port = serve();
   const client = port.clients.use(await rawConnect(port.listener.port));
   const paths = ["/v1/leases", "/v1/leases/7/keepalive"];
@@ -329,7 +329,7 @@ Deno.test("a renewal does not overtake a grant on its HTTP/2 connection", async 
   assertEquals(port.seen.paths, paths);
 });
 
-Deno.test("beyond a round, a client's requests wait unless cancelled, and a peer's messages do not", async () => {
+Deno.test("under overload, client requests wait for admission and are dropped if cancelled, but peer messages do not wait", async () => {
   const { host, runSlice } = hostAtRest();
   await using port = serve({ host });
   const peer = new WebSocket(`ws://127.0.0.1:${port.listener.port}${PEER_PATH}`);

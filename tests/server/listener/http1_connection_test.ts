@@ -34,13 +34,13 @@ async function writesAfter(reads: string[], handle: HttpHandler): Promise<readon
   return writes;
 }
 
-Deno.test("the requests of one read are answered in order, in one write", async () => {
+Deno.test("pipelined requests from one socket read get their responses in order, in a single write", async () => {
   const reads = [["PUT /a", "GET /b", "PUT /c"].map(request).join(""), request("GET /d")];
   const writes = await writesAfter(reads, ({ path }) => Promise.resolve(ok(`<${path}>`)));
   assertEquals(writes.map((text) => text.match(/<.*?>/g)?.join("")), ["</a></b></c>", "</d>"]);
 });
 
-Deno.test("a client that never has to wait lets other work run", async () => {
+Deno.test("a client that pipelines requests without pause does not starve other scheduled work", async () => {
   let handled = 0;
   let handledBefore = Infinity;
   systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
@@ -48,7 +48,7 @@ Deno.test("a client that never has to wait lets other work run", async () => {
   assert(handledBefore <= POLL_COST / REQUEST_COST, `${handledBefore}`);
 });
 
-Deno.test("no response has a header of the one before it", async () => {
+Deno.test("headers of one response do not leak into the next response on the connection", async () => {
   const all = [{ a: "1", b: "1" }, { a: "2" }, { a: "2", b: "1" }, { b: "1" }, {}];
   const left: Partial<Record<string, string>>[] = [...all];
   const writes = await writesAfter(
@@ -60,7 +60,7 @@ Deno.test("no response has a header of the one before it", async () => {
   assertEquals(writes.map(headersIn), all.map(Object.entries));
 });
 
-Deno.test("of clients that leave 256 MiB unread, those that have done so longest are let go", async () => {
+Deno.test("when unread responses exceed 256 MiB in total, the longest-stalled connections are terminated", async () => {
   const connections = new Connections(systemHost, { limitMsMin: 4 });
   const ended = new Set<number>();
   for (const order of [2, 0, 3, 1]) {
@@ -78,7 +78,7 @@ Deno.test("of clients that leave 256 MiB unread, those that have done so longest
   await connections.close(0);
 });
 
-Deno.test("a pause of the process does not count against the limits of its clients", async () => {
+Deno.test("time during which the process is suspended does not count toward connection timeouts", async () => {
   const limitMs = 40;
   const connections = new Connections(systemHost, { limitMsMin: limitMs });
   const ticked = Promise.withResolvers<void>();
@@ -98,7 +98,7 @@ Deno.test("a pause of the process does not count against the limits of its clien
   await connections.close(0);
 });
 
-Deno.test("clients that are due together are let go in several turns", async () => {
+Deno.test("connections that time out together are expired over several event loop turns", async () => {
   const connections = new Connections(systemHost, { limitMsMin: 4 });
   const expired = new Set<number>();
   const inFirstTurn = Promise.withResolvers<number>();
@@ -119,7 +119,7 @@ Deno.test("clients that are due together are let go in several turns", async () 
   await connections.close(0);
 });
 
-Deno.test("a pipeline of large responses lets other work run after a round", async () => {
+Deno.test("pipelined large responses yield to other scheduled work after one admission round", async () => {
   let handled = 0;
   let handledBefore = Infinity;
   systemHost.scheduler.defer(() => handledBefore = handled, "prompt");

@@ -7,21 +7,25 @@ import { someMessages } from "./http1_messages.ts";
 import { type Parsed, parsedOf, textOf } from "./http1_parsed.ts";
 import { heavy } from "../../support/heavy.ts";
 
-Deno.test("requests are the same, in whatever pieces they arrive", heavy, () => {
-  let accepted = 0;
-  fc.assert(
-    fc.property(someMessages, fc.array(fc.nat(400)), (text, places) => {
-      const cuts = [0, ...places.toSorted((a, b) => a - b), text.length];
-      const pieces = cuts.slice(1).map((cut, at) => text.slice(cuts[at], cut));
-      const whole = comparable(parsedOf([text]));
-      assertEquals(comparable(parsedOf(pieces)), whole);
-      assertEquals(comparable(parsedOf([...text])), whole);
-      accepted += whole.requests.filter(({ failure }) => failure === undefined).length;
-    }),
-    { numRuns: 500 },
-  );
-  assert(accepted > 100, `${accepted} accepted requests`);
-});
+Deno.test(
+  "Http1Parser gives the same requests however the input is split into reads",
+  heavy,
+  () => {
+    let accepted = 0;
+    fc.assert(
+      fc.property(someMessages, fc.array(fc.nat(400)), (text, places) => {
+        const cuts = [0, ...places.toSorted((a, b) => a - b), text.length];
+        const pieces = cuts.slice(1).map((cut, at) => text.slice(cuts[at], cut));
+        const whole = comparable(parsedOf([text]));
+        assertEquals(comparable(parsedOf(pieces)), whole);
+        assertEquals(comparable(parsedOf([...text])), whole);
+        accepted += whole.requests.filter(({ failure }) => failure === undefined).length;
+      }),
+      { numRuns: 500 },
+    );
+    assert(accepted > 100, `${accepted} accepted requests`);
+  },
+);
 
 function comparable({ requests, arriving }: Parsed) {
   return {
@@ -40,8 +44,8 @@ const WORK_MAX = 50 * SIZE;
 const HEAD = "PUT /a HTTP/1.1\r\nHost: h\r\n";
 const CHUNKED = `${HEAD}Transfer-Encoding: chunked\r\n\r\n`;
 const LONG: Readonly<Record<string, readonly string[]>> = {
-  "a header, byte by byte": [HEAD, "X: ", ..."x".repeat(SIZE)],
-  "headers, byte by byte": [HEAD, ..."X:\r\n".repeat(SIZE / 4)],
+  "one header value arriving byte by byte": [HEAD, "X: ", ..."x".repeat(SIZE)],
+  "short headers arriving byte by byte": [HEAD, ..."X:\r\n".repeat(SIZE / 4)],
   "requests": ["GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n".repeat(SIZE / 42)],
   "empty lines": ["\r\n".repeat(SIZE / 2)],
   "spaces in a header": [`${HEAD}X: ${" ".repeat(SIZE)}x\r\n\r\n`],
@@ -49,16 +53,19 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
   "colons": [`${HEAD}X${":".repeat(SIZE)}\r\n\r\n`],
   "commas": [`${HEAD}Connection: ${",".repeat(SIZE)}\r\n\r\n`],
   "slashes": [`GET ${"/".repeat(SIZE)} HTTP/1.1\r\nHost: h\r\n\r\n`],
-  "a host": [`${HEAD.slice(0, -2)}${":".repeat(SIZE)}\r\n\r\n`],
-  "chunks of a byte": [`${CHUNKED}${"1\r\nx\r\n".repeat(SIZE / 6)}0\r\n\r\n`],
-  "chunks, byte by byte": [CHUNKED, ..."1\r\nx\r\n".repeat(SIZE / 6)],
-  "extensions, byte by byte": [CHUNKED, ...`1;${"x".repeat(60)}\r\nx\r\n`.repeat(SIZE / 67)],
-  "a size": [`${CHUNKED}${"0".repeat(SIZE)}`],
+  "colons in the Host header": [`${HEAD.slice(0, -2)}${":".repeat(SIZE)}\r\n\r\n`],
+  "one-byte chunks": [`${CHUNKED}${"1\r\nx\r\n".repeat(SIZE / 6)}0\r\n\r\n`],
+  "chunks arriving byte by byte": [CHUNKED, ..."1\r\nx\r\n".repeat(SIZE / 6)],
+  "chunk extensions arriving byte by byte": [
+    CHUNKED,
+    ...`1;${"x".repeat(60)}\r\nx\r\n`.repeat(SIZE / 67),
+  ],
+  "zeros in a chunk size": [`${CHUNKED}${"0".repeat(SIZE)}`],
 };
 
 // tests/tools/linear_regexps_test.ts covers the work of the parser's regular expressions.
 for (const [name, pieces] of Object.entries(LONG)) {
-  Deno.test(`each byte is read and copied a bounded number of times: ${name}`, heavy, () => {
+  Deno.test(`Http1Parser does only linear work on 128 KiB of ${name}`, heavy, () => {
     assert(workFor(pieces) > 0);
   });
 }

@@ -14,158 +14,330 @@ type Rule = readonly [name: string, sent: string, out: string];
 
 const RULES: Readonly<Record<string, readonly Rule[]>> = {
   "RFC 9112, 2.2 (lines)": [
-    ["a request may come whole", "GET /a HTTP/1.1|Host: h||", "GET /a"],
+    ["a complete request is parsed", "GET /a HTTP/1.1|Host: h||", "GET /a"],
     ["empty lines before a request are skipped", "|||GET /a HTTP/1.1|Host: h||", "GET /a"],
-    ["empty lines alone are no request", "||||", ""],
-    ["a line feed alone ends no line", "GET /a HTTP/1.1\nHost: h\n\n", "400"],
-    ["not even one line", "GET /a HTTP/1.1|Host: h\nX: 1||", "400"],
-    ["nor an empty one before a request", "\nGET /a HTTP/1.1|Host: h||", "400"],
-    ["a carriage return alone is refused", "GET /a HTTP/1.1|Host: h\rX: 1||", "400"],
-    ["also before the line feed", "GET /a HTTP/1.1|Host: h\r||", "400"],
-    ["a space before the request line", " GET /a HTTP/1.1|Host: h||", "400"],
-    ["a space before the first header", "GET /a HTTP/1.1| Host: h||", "400"],
-    ["a head goes on until its empty line", "GET /a HTTP/1.1|Host: h|", "head…"],
+    ["empty lines alone do not start a request", "||||", ""],
+    ["lines that end in a bare LF get 400", "GET /a HTTP/1.1\nHost: h\n\n", "400"],
+    [
+      "a single header line that ends in a bare LF gets 400",
+      "GET /a HTTP/1.1|Host: h\nX: 1||",
+      "400",
+    ],
+    ["a bare LF before the request line gets 400", "\nGET /a HTTP/1.1|Host: h||", "400"],
+    ["a bare CR between headers gets 400", "GET /a HTTP/1.1|Host: h\rX: 1||", "400"],
+    ["an extra CR before CRLF gets 400", "GET /a HTTP/1.1|Host: h\r||", "400"],
+    ["a space before the request line gets 400", " GET /a HTTP/1.1|Host: h||", "400"],
+    ["a space before the first header gets 400", "GET /a HTTP/1.1| Host: h||", "400"],
+    [
+      "the parser waits for the empty line that ends the headers",
+      "GET /a HTTP/1.1|Host: h|",
+      "head…",
+    ],
   ],
   "RFC 9112, 2.3 (version)": [
     ["HTTP/1.0 is served", "GET /a HTTP/1.0||", "GET /a close"],
     ["a later HTTP/1 counts as HTTP/1.1", "GET /a HTTP/1.2|Host: h||", "GET /a"],
-    ["no other major version", "GET /a HTTP/2.0|Host: h||", "400"],
-    ["nor a longer number", "GET /a HTTP/1.10|Host: h||", "400"],
-    ["nor in small letters", "GET /a http/1.1|Host: h||", "400"],
-    ["nor none", "GET /a|Host: h||", "400"],
+    ["HTTP/2.0 in a request line gets 400", "GET /a HTTP/2.0|Host: h||", "400"],
+    ["a two-digit minor version gets 400", "GET /a HTTP/1.10|Host: h||", "400"],
+    ["a lower-case http/1.1 gets 400", "GET /a http/1.1|Host: h||", "400"],
+    ["a request line without a version gets 400", "GET /a|Host: h||", "400"],
   ],
   "RFC 9112, 3 (request line)": [
-    ["one space before the target", "GET  /a HTTP/1.1|Host: h||", "400"],
-    ["one space after it", "GET /a  HTTP/1.1|Host: h||", "400"],
-    ["no tab", "GET\t/a HTTP/1.1|Host: h||", "400"],
-    ["no space at the end", "GET /a HTTP/1.1 |Host: h||", "400"],
-    ["no space within the target", "GET /a b HTTP/1.1|Host: h||", "400"],
+    ["two spaces before the target get 400", "GET  /a HTTP/1.1|Host: h||", "400"],
+    ["two spaces after the target get 400", "GET /a  HTTP/1.1|Host: h||", "400"],
+    ["a tab instead of a space gets 400", "GET\t/a HTTP/1.1|Host: h||", "400"],
+    ["a trailing space gets 400", "GET /a HTTP/1.1 |Host: h||", "400"],
+    ["a space inside the target gets 400", "GET /a b HTTP/1.1|Host: h||", "400"],
     ["methods are case-sensitive", "get /a HTTP/1.1|Host: h||", "get /a"],
-    ["a method is a token", "G(T /a HTTP/1.1|Host: h||", "400"],
-    ["a NUL is refused", "GET /a\0 HTTP/1.1|Host: h||", "400"],
+    ["a method with a non-token character gets 400", "G(T /a HTTP/1.1|Host: h||", "400"],
+    ["a NUL in the target gets 400", "GET /a\0 HTTP/1.1|Host: h||", "400"],
   ],
   "RFC 9112, 3.2 (target)": [
-    ["a path and a query", "GET /a%20b?c=d?e HTTP/1.1|Host: h||", "GET /a%20b?c=d?e"],
-    ["UTF-8 in a query gets encoded", "GET /a?b=\xc3\xa9 HTTP/1.1|Host: h||", "GET /a?b=%c3%a9"],
-    ["no fragment", "GET /a?b#c HTTP/1.1|Host: h||", "400"],
-    ["no path without a slash", "GET a HTTP/1.1|Host: h||", "400"],
-    ["a URL overrides Host", "GET http://i:1/a?b HTTP/1.1|Host: h||", "GET /a?b host=i:1"],
-    ["with any case of its scheme", "GET HTTP://h HTTP/1.1|Host: h||", "GET /"],
-    ["but not without Host", "GET http://i/a HTTP/1.1||", "400"],
-    ["nor without a host", "GET http:///a HTTP/1.1|Host: h||", "400"],
-    ["nor with a port alone", "GET http://:80/a HTTP/1.1|Host: h||", "400"],
-    ["nor with a user", "GET http://u@h/a HTTP/1.1|Host: h||", "400"],
-    ["nor with another scheme", "GET ftp://h/a HTTP/1.1|Host: h||", "400"],
-    ["the asterisk is for OPTIONS", "OPTIONS * HTTP/1.1|Host: h||", "OPTIONS *"],
-    ["and for nothing else", "GET * HTTP/1.1|Host: h||", "400"],
-    ["a node is no proxy", "CONNECT h:80 HTTP/1.1|Host: h||", "400"],
-    ["whatever the target", "CONNECT /a HTTP/1.1|Host: h||", "400"],
+    [
+      "the path and query are passed on undecoded",
+      "GET /a%20b?c=d?e HTTP/1.1|Host: h||",
+      "GET /a%20b?c=d?e",
+    ],
+    [
+      "raw UTF-8 in a query is percent-encoded",
+      "GET /a?b=\xc3\xa9 HTTP/1.1|Host: h||",
+      "GET /a?b=%c3%a9",
+    ],
+    ["a target with a fragment gets 400", "GET /a?b#c HTTP/1.1|Host: h||", "400"],
+    ["a path without a leading slash gets 400", "GET a HTTP/1.1|Host: h||", "400"],
+    [
+      "the host of an absolute URL overrides the Host header",
+      "GET http://i:1/a?b HTTP/1.1|Host: h||",
+      "GET /a?b host=i:1",
+    ],
+    [
+      "the scheme of an absolute URL is case-insensitive",
+      "GET HTTP://h HTTP/1.1|Host: h||",
+      "GET /",
+    ],
+    ["an absolute URL without a Host header gets 400", "GET http://i/a HTTP/1.1||", "400"],
+    ["an absolute URL with an empty host gets 400", "GET http:///a HTTP/1.1|Host: h||", "400"],
+    [
+      "an absolute URL with a port but no host gets 400",
+      "GET http://:80/a HTTP/1.1|Host: h||",
+      "400",
+    ],
+    ["an absolute URL with userinfo gets 400", "GET http://u@h/a HTTP/1.1|Host: h||", "400"],
+    ["an absolute URL with the scheme ftp gets 400", "GET ftp://h/a HTTP/1.1|Host: h||", "400"],
+    ["OPTIONS * is accepted", "OPTIONS * HTTP/1.1|Host: h||", "OPTIONS *"],
+    ["GET * gets 400", "GET * HTTP/1.1|Host: h||", "400"],
+    ["CONNECT to a host and port gets 400", "CONNECT h:80 HTTP/1.1|Host: h||", "400"],
+    ["CONNECT to a path gets 400", "CONNECT /a HTTP/1.1|Host: h||", "400"],
   ],
   "RFC 9112, 3.2 and RFC 9110, 7.2 (Host)": [
-    ["HTTP/1.1 needs it", "GET /a HTTP/1.1||", "400"],
-    ["HTTP/1.0 may have it", "GET /a HTTP/1.0|Host: i||", "GET /a host=i close"],
-    ["it may be empty", "GET /a HTTP/1.1|Host:||", "GET /a host="],
-    ["it may have a port", "GET /a HTTP/1.1|Host: i:80||", "GET /a host=i:80"],
-    ["it may be an IPv6 address", "GET /a HTTP/1.1|Host: [::1]:80||", "GET /a host=[::1]:80"],
-    ["it is there once", "GET /a HTTP/1.1|Host: h|Host: h||", "400"],
-    ["it has no path", "GET /a HTTP/1.1|Host: h/b||", "400"],
-    ["it has no user", "GET /a HTTP/1.1|Host: u@h||", "400"],
-    ["it is one host", "GET /a HTTP/1.1|Host: h, i||", "400"],
-    ["it has one port", "GET /a HTTP/1.1|Host: h:1:2||", "400"],
+    ["an HTTP/1.1 request without Host gets 400", "GET /a HTTP/1.1||", "400"],
+    [
+      "an HTTP/1.0 request with Host is accepted",
+      "GET /a HTTP/1.0|Host: i||",
+      "GET /a host=i close",
+    ],
+    ["an empty Host is accepted", "GET /a HTTP/1.1|Host:||", "GET /a host="],
+    ["a Host with a port is accepted", "GET /a HTTP/1.1|Host: i:80||", "GET /a host=i:80"],
+    [
+      "a Host with an IPv6 address is accepted",
+      "GET /a HTTP/1.1|Host: [::1]:80||",
+      "GET /a host=[::1]:80",
+    ],
+    ["two Host headers get 400", "GET /a HTTP/1.1|Host: h|Host: h||", "400"],
+    ["a Host with a path gets 400", "GET /a HTTP/1.1|Host: h/b||", "400"],
+    ["a Host with userinfo gets 400", "GET /a HTTP/1.1|Host: u@h||", "400"],
+    ["a Host that lists two hosts gets 400", "GET /a HTTP/1.1|Host: h, i||", "400"],
+    ["a Host with two ports gets 400", "GET /a HTTP/1.1|Host: h:1:2||", "400"],
   ],
   "RFC 9112, 5 and RFC 9110, 5 (headers)": [
-    ["names have no case", "GET /a HTTP/1.1|HOST: h|x: 1||", "GET /a x=1"],
-    ["blanks around a value go", "GET /a HTTP/1.1|Host:h|X: \t1 2\t ||", "GET /a x=1 2"],
-    ["other characters stay", "GET /a HTTP/1.1|Host: h|X: \xa0\xe9||", "GET /a x=\xa0\xe9"],
+    ["header names are case-insensitive", "GET /a HTTP/1.1|HOST: h|x: 1||", "GET /a x=1"],
+    [
+      "spaces and tabs around a header value are trimmed",
+      "GET /a HTTP/1.1|Host:h|X: \t1 2\t ||",
+      "GET /a x=1 2",
+    ],
+    [
+      "non-ASCII bytes in a header value are preserved",
+      "GET /a HTTP/1.1|Host: h|X: \xa0\xe9||",
+      "GET /a x=\xa0\xe9",
+    ],
     ["a value may be empty", "GET /a HTTP/1.1|Host: h|X:||", "GET /a x="],
-    ["repeated headers are a list", "GET /a HTTP/1.1|Host: h|X: 1|x: 2||", "GET /a x=1, 2"],
-    ["no space before the colon", "GET /a HTTP/1.1|Host: h|X : 1||", "400"],
-    ["no space in a name", "GET /a HTTP/1.1|Host: h|X Y: 1||", "400"],
-    ["no empty name", "GET /a HTTP/1.1|Host: h|: 1||", "400"],
-    ["no line without a colon", "GET /a HTTP/1.1|Host: h|X||", "400"],
-    ["no second line", "GET /a HTTP/1.1|Host: h|X: 1| 2||", "400"],
-    ["no NUL", "GET /a HTTP/1.1|Host: h|X: \0||", "400"],
-    ["no other control", "GET /a HTTP/1.1|Host: h|X: \x7f||", "400"],
-    ["no control in a name", "GET /a HTTP/1.1|Host: h|X\x01: 1||", "400"],
+    [
+      "repeated headers are joined with commas",
+      "GET /a HTTP/1.1|Host: h|X: 1|x: 2||",
+      "GET /a x=1, 2",
+    ],
+    ["a space before the colon gets 400", "GET /a HTTP/1.1|Host: h|X : 1||", "400"],
+    ["a space in a header name gets 400", "GET /a HTTP/1.1|Host: h|X Y: 1||", "400"],
+    ["an empty header name gets 400", "GET /a HTTP/1.1|Host: h|: 1||", "400"],
+    ["a header line without a colon gets 400", "GET /a HTTP/1.1|Host: h|X||", "400"],
+    ["a header folded onto a second line gets 400", "GET /a HTTP/1.1|Host: h|X: 1| 2||", "400"],
+    ["a NUL in a header value gets 400", "GET /a HTTP/1.1|Host: h|X: \0||", "400"],
+    ["a DEL character in a header value gets 400", "GET /a HTTP/1.1|Host: h|X: \x7f||", "400"],
+    ["a control character in a header name gets 400", "GET /a HTTP/1.1|Host: h|X\x01: 1||", "400"],
   ],
   "RFC 9112, 6.1 (Transfer-Encoding)": [
-    ["a body may come in chunks", "PUT /a HTTP/1.1|Host: h|TE|2|bc|0||", 'PUT /a "bc"'],
-    ["whatever the case", "PUT /a HTTP/1.1|Host: h|transfer-encoding:CHUNKED||0||", "PUT /a"],
-    ["not with a length", "PUT /a HTTP/1.1|Host: h|Content-Length: 2|TE|2|bc|0||", "400"],
+    ["a chunked body is decoded", "PUT /a HTTP/1.1|Host: h|TE|2|bc|0||", 'PUT /a "bc"'],
     [
-      "nor after another coding",
+      "the coding name chunked is case-insensitive",
+      "PUT /a HTTP/1.1|Host: h|transfer-encoding:CHUNKED||0||",
+      "PUT /a",
+    ],
+    [
+      "chunked together with Content-Length gets 400",
+      "PUT /a HTTP/1.1|Host: h|Content-Length: 2|TE|2|bc|0||",
+      "400",
+    ],
+    [
+      "gzip followed by chunked gets 415",
       "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: gzip, chunked||",
       "415",
     ],
-    ["nor before it", "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: chunked, gzip||", "400"],
-    ["nor twice", "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: chunked, chunked||", "415"],
-    ["nor in two headers", "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: chunked|TE|0||", "400"],
-    ["nor under a similar name", "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: xchunked||", "400"],
-    ["nor none", "PUT /a HTTP/1.1|Host: h|Transfer-Encoding:||", "400"],
-    ["nor identity", "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: identity||", "400"],
-    ["HTTP/1.0 has none", "PUT /a HTTP/1.0|TE|0||", "400"],
+    [
+      "chunked followed by gzip gets 400",
+      "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: chunked, gzip||",
+      "400",
+    ],
+    [
+      "chunked listed twice gets 415",
+      "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: chunked, chunked||",
+      "415",
+    ],
+    [
+      "two Transfer-Encoding headers get 400",
+      "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: chunked|TE|0||",
+      "400",
+    ],
+    [
+      "the unknown coding xchunked gets 400",
+      "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: xchunked||",
+      "400",
+    ],
+    ["an empty Transfer-Encoding gets 400", "PUT /a HTTP/1.1|Host: h|Transfer-Encoding:||", "400"],
+    [
+      "the coding identity gets 400",
+      "PUT /a HTTP/1.1|Host: h|Transfer-Encoding: identity||",
+      "400",
+    ],
+    ["a chunked HTTP/1.0 request gets 400", "PUT /a HTTP/1.0|TE|0||", "400"],
   ],
   "RFC 9112, 6.2 (Content-Length)": [
-    ["it ends the body", "PUT /a HTTP/1.1|Host: h|Content-Length: 2||bcGET", 'PUT /a "bc" head…'],
-    ["it may be 0", "PUT /a HTTP/1.1|Host: h|Content-Length: 0||", "PUT /a"],
-    ["it may begin with 0", "PUT /a HTTP/1.1|Host: h|Content-Length: 02||bc", 'PUT /a "bc"'],
-    ["without it there is no body", "PUT /a HTTP/1.1|Host: h||b", "PUT /a head…"],
+    [
+      "bytes after the declared length start the next request",
+      "PUT /a HTTP/1.1|Host: h|Content-Length: 2||bcGET",
+      'PUT /a "bc" head…',
+    ],
+    ["a length of 0 is accepted", "PUT /a HTTP/1.1|Host: h|Content-Length: 0||", "PUT /a"],
+    [
+      "a length with a leading zero is accepted",
+      "PUT /a HTTP/1.1|Host: h|Content-Length: 02||bc",
+      'PUT /a "bc"',
+    ],
+    ["a request without Content-Length has no body", "PUT /a HTTP/1.1|Host: h||b", "PUT /a head…"],
     ["a GET may have a body", "GET /a HTTP/1.1|Host: h|Content-Length: 2||bc", 'GET /a "bc"'],
-    ["the body is waited for", "PUT /a HTTP/1.1|Host: h|Content-Length: 2||b", "body…"],
-    ["not twice", "PUT /a HTTP/1.1|Host: h|Content-Length: 2|Content-Length: 2||bc", "400"],
-    ["nor two in one", "PUT /a HTTP/1.1|Host: h|Content-Length: 2, 2||bc", "400"],
-    ["no sign", "PUT /a HTTP/1.1|Host: h|Content-Length: +2||bc", "400"],
-    ["no negative", "PUT /a HTTP/1.1|Host: h|Content-Length: -2||bc", "400"],
-    ["no hexadecimal", "PUT /a HTTP/1.1|Host: h|Content-Length: 0x2||bc", "400"],
-    ["no fraction", "PUT /a HTTP/1.1|Host: h|Content-Length: 2.0||bc", "400"],
-    ["no space within", "PUT /a HTTP/1.1|Host: h|Content-Length: 1 0||bc", "400"],
-    ["none that is empty", "PUT /a HTTP/1.1|Host: h|Content-Length:||", "400"],
-    ["none over 64 bits", `PUT /a HTTP/1.1|Host: h|Content-Length: ${2n ** 64n + 2n}||bc`, "413"],
+    [
+      "the parser waits for the rest of an incomplete body",
+      "PUT /a HTTP/1.1|Host: h|Content-Length: 2||b",
+      "body…",
+    ],
+    [
+      "two Content-Length headers get 400",
+      "PUT /a HTTP/1.1|Host: h|Content-Length: 2|Content-Length: 2||bc",
+      "400",
+    ],
+    [
+      "a list of two lengths in one header gets 400",
+      "PUT /a HTTP/1.1|Host: h|Content-Length: 2, 2||bc",
+      "400",
+    ],
+    ["a length with a plus sign gets 400", "PUT /a HTTP/1.1|Host: h|Content-Length: +2||bc", "400"],
+    ["a negative length gets 400", "PUT /a HTTP/1.1|Host: h|Content-Length: -2||bc", "400"],
+    ["a hexadecimal length gets 400", "PUT /a HTTP/1.1|Host: h|Content-Length: 0x2||bc", "400"],
+    [
+      "a length with a decimal point gets 400",
+      "PUT /a HTTP/1.1|Host: h|Content-Length: 2.0||bc",
+      "400",
+    ],
+    [
+      "a length with a space between its digits gets 400",
+      "PUT /a HTTP/1.1|Host: h|Content-Length: 1 0||bc",
+      "400",
+    ],
+    ["an empty length gets 400", "PUT /a HTTP/1.1|Host: h|Content-Length:||", "400"],
+    [
+      "a length that overflows 64 bits gets 413",
+      `PUT /a HTTP/1.1|Host: h|Content-Length: ${2n ** 64n + 2n}||bc`,
+      "413",
+    ],
   ],
   "RFC 9112, 7.1 (chunks)": [
     [
-      "sizes are hexadecimal",
+      "chunk sizes are hexadecimal",
       "PUT /a HTTP/1.1|Host: h|TE|0A|0123456789|0||",
       'PUT /a "0123456789"',
     ],
-    ["extensions are skipped", 'PUT /a HTTP/1.1|Host: h|TE|1;b="c d";e|f|0;g||', 'PUT /a "f"'],
-    ["trailers are skipped", "PUT /a HTTP/1.1|Host: h|TE|1|b|0|X: 1|Y: 2||", 'PUT /a "b"'],
-    ["but are headers", "PUT /a HTTP/1.1|Host: h|TE|1|b|0|X||", "400"],
-    ["without a length", "PUT /a HTTP/1.1|Host: h|TE|1|b|0|Content-Length: 1||", "400"],
-    ["the last chunk is not the end", "PUT /a HTTP/1.1|Host: h|TE|1|b|0|", "body…"],
-    ["no empty size", "PUT /a HTTP/1.1|Host: h|TE|;b|c|0||", "400"],
-    ["no sign", "PUT /a HTTP/1.1|Host: h|TE|+1|b|0||", "400"],
-    ["no 0x", "PUT /a HTTP/1.1|Host: h|TE|0x1|b|0||", "400"],
-    ["no space before a size", "PUT /a HTTP/1.1|Host: h|TE| 1|b|0||", "400"],
-    ["no space after it", "PUT /a HTTP/1.1|Host: h|TE|1 |b|0||", "400"],
-    ["none over 32 bits", "PUT /a HTTP/1.1|Host: h|TE|100000001|b|0||", "413"],
-    ["none over 64 bits", "PUT /a HTTP/1.1|Host: h|TE|10000000000000001|b|0||", "413"],
-    ["no more than the size", "PUT /a HTTP/1.1|Host: h|TE|1|bc|0||", "400"],
-    ["no less", "PUT /a HTTP/1.1|Host: h|TE|3|b|0||", "400"],
-    ["no line feed alone", "PUT /a HTTP/1.1|Host: h|TE|1\nb|0||", "400"],
-    ["not in an extension", "PUT /a HTTP/1.1|Host: h|TE|1;b\nc|0||", "400"],
-    ["no carriage return alone", "PUT /a HTTP/1.1|Host: h|TE|1;\rb|c|0||", "400"],
+    [
+      "chunk extensions are ignored",
+      'PUT /a HTTP/1.1|Host: h|TE|1;b="c d";e|f|0;g||',
+      'PUT /a "f"',
+    ],
+    ["trailers are ignored", "PUT /a HTTP/1.1|Host: h|TE|1|b|0|X: 1|Y: 2||", 'PUT /a "b"'],
+    ["a trailer line without a colon gets 400", "PUT /a HTTP/1.1|Host: h|TE|1|b|0|X||", "400"],
+    [
+      "a Content-Length trailer gets 400",
+      "PUT /a HTTP/1.1|Host: h|TE|1|b|0|Content-Length: 1||",
+      "400",
+    ],
+    [
+      "the parser waits for the final empty line after the last chunk",
+      "PUT /a HTTP/1.1|Host: h|TE|1|b|0|",
+      "body…",
+    ],
+    ["an empty chunk size gets 400", "PUT /a HTTP/1.1|Host: h|TE|;b|c|0||", "400"],
+    ["a chunk size with a plus sign gets 400", "PUT /a HTTP/1.1|Host: h|TE|+1|b|0||", "400"],
+    ["a chunk size with a 0x prefix gets 400", "PUT /a HTTP/1.1|Host: h|TE|0x1|b|0||", "400"],
+    ["a space before a chunk size gets 400", "PUT /a HTTP/1.1|Host: h|TE| 1|b|0||", "400"],
+    ["a space after a chunk size gets 400", "PUT /a HTTP/1.1|Host: h|TE|1 |b|0||", "400"],
+    [
+      "a chunk size that overflows 32 bits gets 413",
+      "PUT /a HTTP/1.1|Host: h|TE|100000001|b|0||",
+      "413",
+    ],
+    [
+      "a chunk size that overflows 64 bits gets 413",
+      "PUT /a HTTP/1.1|Host: h|TE|10000000000000001|b|0||",
+      "413",
+    ],
+    [
+      "chunk data longer than its declared size gets 400",
+      "PUT /a HTTP/1.1|Host: h|TE|1|bc|0||",
+      "400",
+    ],
+    [
+      "chunk data shorter than its declared size gets 400",
+      "PUT /a HTTP/1.1|Host: h|TE|3|b|0||",
+      "400",
+    ],
+    ["a bare LF after a chunk size gets 400", "PUT /a HTTP/1.1|Host: h|TE|1\nb|0||", "400"],
+    ["a bare LF in a chunk extension gets 400", "PUT /a HTTP/1.1|Host: h|TE|1;b\nc|0||", "400"],
+    ["a bare CR in a chunk extension gets 400", "PUT /a HTTP/1.1|Host: h|TE|1;\rb|c|0||", "400"],
   ],
   "RFC 9112, 9.3 (persistence)": [
-    ["requests may follow", "GET /a HTTP/1.1|Host: h||GET /b HTTP/1.1|Host: h||", "GET /a GET /b"],
-    ["close ends it", "GET /a HTTP/1.1|Host: h|Connection: x, Close||", "GET /a close"],
-    ["HTTP/1.0 may keep it", "GET /a HTTP/1.0|Connection: Keep-Alive||", "GET /a"],
-    ["close comes first", "GET /a HTTP/1.0|Connection: keep-alive, close||", "GET /a close"],
+    [
+      "two pipelined requests are both parsed",
+      "GET /a HTTP/1.1|Host: h||GET /b HTTP/1.1|Host: h||",
+      "GET /a GET /b",
+    ],
+    [
+      "Connection: close disables keep-alive",
+      "GET /a HTTP/1.1|Host: h|Connection: x, Close||",
+      "GET /a close",
+    ],
+    [
+      "Connection: keep-alive keeps an HTTP/1.0 connection open",
+      "GET /a HTTP/1.0|Connection: Keep-Alive||",
+      "GET /a",
+    ],
+    [
+      "close takes precedence over keep-alive in the Connection header",
+      "GET /a HTTP/1.0|Connection: keep-alive, close||",
+      "GET /a close",
+    ],
   ],
   "RFC 9110, 7.8 (Upgrade)": [
     [
-      "to a WebSocket",
+      "a WebSocket upgrade request is recognized",
       "GET /a HTTP/1.1|Host: h|Upgrade: WebSocket|Connection: upgrade||",
       "GET /a websocket",
     ],
-    ["only if Connection names it", "GET /a HTTP/1.1|Host: h|Upgrade: websocket||", "GET /a"],
-    ["not by HTTP/1.0", "GET /a HTTP/1.0|Upgrade: websocket|Connection: upgrade||", "GET /a close"],
-    ["to nothing else", "GET /a HTTP/1.1|Host: h|Upgrade: h2c|Connection: upgrade||", "GET /a"],
+    [
+      "Upgrade is ignored without Connection: upgrade",
+      "GET /a HTTP/1.1|Host: h|Upgrade: websocket||",
+      "GET /a",
+    ],
+    [
+      "Upgrade is ignored in an HTTP/1.0 request",
+      "GET /a HTTP/1.0|Upgrade: websocket|Connection: upgrade||",
+      "GET /a close",
+    ],
+    [
+      "an upgrade to h2c is ignored",
+      "GET /a HTTP/1.1|Host: h|Upgrade: h2c|Connection: upgrade||",
+      "GET /a",
+    ],
   ],
   "RFC 9113, 3.4 (HTTP/2)": [
-    ["its preface may begin a connection", "PRI * HTTP/2.0||", " / h2 close"],
-    ["but not follow a request", "GET /a HTTP/1.1|Host: h||PRI * HTTP/2.0||", "GET /a 400"],
-    ["nor have headers", "PRI * HTTP/2.0|Host: h||", "400"],
+    [
+      "the HTTP/2 preface is recognized at the start of a connection",
+      "PRI * HTTP/2.0||",
+      " / h2 close",
+    ],
+    [
+      "the HTTP/2 preface after an HTTP/1.1 request gets 400",
+      "GET /a HTTP/1.1|Host: h||PRI * HTTP/2.0||",
+      "GET /a 400",
+    ],
+    ["an HTTP/2 preface with headers gets 400", "PRI * HTTP/2.0|Host: h||", "400"],
   ],
 };
 
@@ -194,7 +366,7 @@ function outOf(request: Http1Request): string {
   ].join(" ");
 }
 
-Deno.test("a body may have the size of the limit, and no byte more", () => {
+Deno.test("a body at the size limit is accepted, and one more byte fails with body_too_large", () => {
   const [whole, size] = ["b".repeat(LIMITS.requestBytesMax), LIMITS.requestBytesMax];
   const head = "PUT /a HTTP/1.1\r\nHost: h\r\n";
   const length = (bytes: number) => `${head}Content-Length: ${bytes}\r\n\r\n`;
@@ -208,7 +380,7 @@ Deno.test("a body may have the size of the limit, and no byte more", () => {
   }
 });
 
-Deno.test("a head may have the size of the limit, and no byte more", () => {
+Deno.test("headers at the size limit are accepted, and one more byte fails with headers_too_large", () => {
   const head = (bytes: number) =>
     `GET /a HTTP/1.1\r\nHost: h\r\nX: ${"x".repeat(bytes - 33)}\r\n\r\n`;
   const codes = [2_000, 2_001].map((bytes) => {
@@ -218,7 +390,7 @@ Deno.test("a head may have the size of the limit, and no byte more", () => {
   assertEquals(codes, [undefined, "headers_too_large"]);
 });
 
-Deno.test("extensions and trailers have a limit, too", () => {
+Deno.test("oversized chunk extensions or trailers fail with headers_too_large", () => {
   const head = "PUT /a HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n";
   const extended = `1;${"x".repeat(1_000)}\r\nb\r\n`;
   for (const rest of [extended.repeat(20), `0\r\n${"X: 1\r\n".repeat(4_000)}`]) {
@@ -226,7 +398,7 @@ Deno.test("extensions and trailers have a limit, too", () => {
   }
 });
 
-Deno.test("a copy of a body outlasts the next request", () => {
+Deno.test("body.slice() returns a copy that parsing the next request does not overwrite", () => {
   const parser = new Http1Parser({ headerBytesMax: 16_384 });
   const copies = ["first", "other"].map((body) => {
     const bytes = bytesOf(`PUT /a HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\n${body}`);
@@ -253,7 +425,7 @@ function expecting(version: string, [early, late]: readonly [string, string]): [
   return [isTold, textOf(body)];
 }
 
-Deno.test("RFC 9110, 10.1.1 (Expect): a client that waits is told to go on, once", () => {
+Deno.test("RFC 9110, 10.1.1 (Expect): 100 Continue is due once, and only if an HTTP/1.1 client has sent no body yet", () => {
   assertEquals(expecting("HTTP/1.1", ["", "bc"]), [true, "bc"]);
   assertEquals(expecting("HTTP/1.1", ["b", "c"]), [false, "bc"]);
   assertEquals(expecting("HTTP/1.1", ["bc", ""]), [false, "bc"]);

@@ -113,7 +113,7 @@ const RULES: Readonly<Record<string, readonly [number[], string]>> = {
   ],
 };
 
-Deno.test("a client that breaks a rule of HTTP/2 is told which", async () => {
+Deno.test("each HTTP/2 protocol violation gets the matching GOAWAY, RST_STREAM or error response", async () => {
   for (const [rule, [bytes, answer]] of Object.entries(RULES)) {
     assertEquals((await answersTo([bytes])).join(), answer, rule);
   }
@@ -129,7 +129,7 @@ const ELABORATE = [
   ...frame(FRAME.headers, WHOLE | FLAG.priority, 1, [0, 0, 0, 0, 1, ...literal("c", "d")]),
 ];
 
-Deno.test("a request is the same in any pieces, and no damage to it throws", async () => {
+Deno.test("a request is parsed correctly byte by byte, and corrupting any byte causes no internal error", async () => {
   assertEquals(await answersTo(ELABORATE.map((byte) => [byte])), ["headers", "data 7,8"]);
   const damages = fc.sample(fc.tuple(fc.nat(ELABORATE.length - 1), fc.nat(255)), {
     seed: 1,
@@ -142,7 +142,7 @@ Deno.test("a request is the same in any pieces, and no damage to it throws", asy
   assert(answers.has("goAway compression") && !answers.has("reset internal"));
 });
 
-Deno.test("a client that resets its streams does not get more handlers for it", async () => {
+Deno.test("rapidly resetting streams cannot start more than 128 concurrent handlers", async () => {
   let handled = 0;
   const parts = Array.from(
     { length: 300 },
@@ -152,7 +152,7 @@ Deno.test("a client that resets its streams does not get more handlers for it", 
   assertEquals(handled, 128);
 });
 
-Deno.test("all requests of a burst get their responses, but not in one turn", async () => {
+Deno.test("a burst of 300 requests all get responses, spread over several event loop turns", async () => {
   let handled = 0;
   const inFirstTurn = Promise.withResolvers<number>();
   const counting: HttpHandler = (request) => {
@@ -163,7 +163,7 @@ Deno.test("all requests of a burst get their responses, but not in one turn", as
   assertEquals(await inFirstTurn.promise, POLL_COST / REQUEST_COST);
 });
 
-Deno.test("four large responses are made at a time, and the next when one has left", async () => {
+Deno.test("awaitRoom lets four large responses be built at a time, and the next once one has been sent", async () => {
   let made = 0;
   const closed = frame(FRAME.settings, 0, 0, [0, 4, 0, 0, 0, 0]);
   const parts = [closed, times(9, get), frame(FRAME.windowUpdate, 0, 1, [0, 0, 0, 1])];
@@ -174,7 +174,7 @@ Deno.test("four large responses are made at a time, and the next when one has le
   assertEquals(answers, ["settings", ...Array(4).fill("headers"), "data 0", "headers"]);
 });
 
-Deno.test("a response keeps to the window of its stream", async () => {
+Deno.test("a response respects its stream's flow-control window", async () => {
   const parts = [
     frame(FRAME.settings, 0, 0, [0, 4, 0, 0, 0, 2]),
     get(1),
@@ -188,7 +188,7 @@ Deno.test("a response keeps to the window of its stream", async () => {
   ]);
 });
 
-Deno.test("a response that waits for its window keeps its bytes while others are written", async () => {
+Deno.test("a response blocked by flow control is not corrupted by other responses written meanwhile", async () => {
   const more = (stream: number) => frame(FRAME.windowUpdate, 0, stream, [0, 0, 0, 9]);
   const parts = [frame(FRAME.settings, 0, 0, [0, 4, 0, 0, 0, 0]), get(1), get(3), more(1), more(3)];
   const bodies = ["first", "other"];
@@ -196,7 +196,7 @@ Deno.test("a response that waits for its window keeps its bytes while others are
   assertEquals(answers.slice(-2), ["data first", "data other"]);
 });
 
-Deno.test("a handler that sends its head first goes on only when the client has answered a ping", async () => {
+Deno.test("sendHead resolves only after the client has acknowledged a PING sent after the headers", async () => {
   const handle: HttpHandler = ({ sendHead }) =>
     sendHead!({ status: 200, headers: {} }).then(() => ok("done"));
   assertEquals(await answersTo([get(1), [], []], handle), ["headers", "ping"]);
@@ -210,14 +210,14 @@ Deno.test("a handler that sends its head first goes on only when the client has 
   ]);
 });
 
-Deno.test("a Huffman code ends with at most seven ones, and the table stays within 4 KiB", () => {
+Deno.test("HpackDecoder rejects invalid Huffman padding and invalid dynamic table size updates", () => {
   assertEquals(new HpackDecoder().decode(Uint8Array.of(4, 0x81, 0x1f))[0]?.value, "a");
   for (const hex of ["048118", "04821fff", "0484ffffffff", "3fe21f", "8220"]) {
     assertThrows(() => new HpackDecoder().decode(Uint8Array.fromHex(hex)), DecodeError);
   }
 });
 
-Deno.test("random headers arrive as nghttp2 has compressed them", async () => {
+Deno.test("random headers that nghttp2 compressed with HPACK are decoded correctly", async () => {
   const handle: HttpHandler = ({ headers }) =>
     ok(JSON.stringify([...headers].filter(([name]) => name.startsWith("x-"))));
   const listener = listen({
@@ -241,7 +241,7 @@ Deno.test("random headers arrive as nghttp2 has compressed them", async () => {
   await listener.close();
 });
 
-Deno.test("a repeated block is decoded again if it has changed the table", () => {
+Deno.test("HpackDecoder does not reuse the cached result of a repeated header block that changes the dynamic table", () => {
   const decoder = new HpackDecoder();
   const valuesOf = (block: number[]) =>
     decoder.decode(Uint8Array.from(block)).map(({ value }) => value);

@@ -17,7 +17,7 @@ const BLOCKS = fc.sample(fc.dictionary(fc.constantFrom(...NAMES), fc.constantFro
 }).map((block) => ({ ...block }));
 
 for (const headerTableSize of [0, 100, 4_096, 65_536]) {
-  Deno.test(`random headers reach a client whose table has ${headerTableSize} bytes`, async () => {
+  Deno.test(`random response headers round-trip to a client with an HPACK table of ${headerTableSize} bytes`, async () => {
     const listener = listenPlain({ host: "127.0.0.1", port: 0 }, ({ path }) => {
       const at = Number(path.slice(1));
       return { status: at % 2 === 0 ? 200 : 404, headers: BLOCKS[at]!, body: null };
@@ -35,7 +35,7 @@ for (const headerTableSize of [0, 100, 4_096, 65_536]) {
   });
 }
 
-Deno.test("a header that a response repeats takes one byte", () => {
+Deno.test("HpackEncoder shrinks headers that repeat those of the previous response to a few bytes", () => {
   const [encoder, decoder] = [new HpackEncoder(), new HpackDecoder()];
   const sizes = ["1", "2"].map((revision) => {
     const fields = { "content-type": "application/json", "raftkv-node": "n1", etag: revision };

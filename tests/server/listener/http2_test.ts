@@ -136,28 +136,32 @@ function comparable({ status, headers, body }: CurlAnswer, port: string) {
 
 const OF_CONNECTIONS = /^(?:date|connection|transfer-encoding)$/;
 
-Deno.test("[system] a node answers over HTTP/2 as over HTTP/1.1", needs("curl"), async () => {
-  const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
-  try {
-    await Deno.writeFile(`${directory}/bytes`, new Uint8Array(1_000_000).map((_, at) => at * at));
-    await Deno.writeFile(`${directory}/large`, new Uint8Array(LIMITS.requestBytesMax + 1));
-    const [first, second] = await Promise.all([
-      answersOver("--http1.1", directory),
-      answersOver("--http2-prior-knowledge", directory),
-    ]);
-    for (const [at, request] of REQUESTS.entries()) {
-      const name = request.join(" ").slice(0, 100);
-      const [expected, answer] = [first.answers[at], second.answers[at]];
-      assertEquals([name, answer?.head], [name, expected?.head]);
-      // The difference between two long texts would take minutes to print.
-      assert(answer?.body === expected?.body, name);
+Deno.test(
+  "[system] a node returns the same responses over HTTP/2 as over HTTP/1.1",
+  needs("curl"),
+  async () => {
+    const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
+    try {
+      await Deno.writeFile(`${directory}/bytes`, new Uint8Array(1_000_000).map((_, at) => at * at));
+      await Deno.writeFile(`${directory}/large`, new Uint8Array(LIMITS.requestBytesMax + 1));
+      const [first, second] = await Promise.all([
+        answersOver("--http1.1", directory),
+        answersOver("--http2-prior-knowledge", directory),
+      ]);
+      for (const [at, request] of REQUESTS.entries()) {
+        const name = request.join(" ").slice(0, 100);
+        const [expected, answer] = [first.answers[at], second.answers[at]];
+        assertEquals([name, answer?.head], [name, expected?.head]);
+        // The difference between two long texts would take minutes to print.
+        assert(answer?.body === expected?.body, name);
+      }
+      assertEquals(second.watched, first.watched);
+      assertStringIncludes(second.watched[2] ?? "", '"type":"delete"');
+    } finally {
+      await Deno.remove(directory, { recursive: true });
     }
-    assertEquals(second.watched, first.watched);
-    assertStringIncludes(second.watched[2] ?? "", '"type":"delete"');
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  },
+);
 
 const OPTIONS: ListenerOptions = {
   host: systemHost,
@@ -170,7 +174,7 @@ const OPTIONS: ListenerOptions = {
 
 for (const version of ["--http1.1", "--http2-prior-knowledge"]) {
   Deno.test(
-    `[system] a client gets each part of a stream at once, and may leave, with ${version}`,
+    `[system] a streamed response is flushed at once and cancelled when the client disconnects, with ${version}`,
     needs("curl"),
     async () => {
       const left = Promise.withResolvers<void>();
@@ -190,7 +194,7 @@ for (const version of ["--http1.1", "--http2-prior-knowledge"]) {
   );
 }
 
-Deno.test("a body that the client takes back is not taken for a whole one", async () => {
+Deno.test("a request reset by RST_STREAM in mid-body never reaches the handler", async () => {
   const handled: string[] = [];
   const handle = ({ path, body }: HttpRequest) => {
     handled.push(`${path} ${body.length}`);
@@ -214,7 +218,7 @@ Deno.test("a body that the client takes back is not taken for a whole one", asyn
   await closed;
 });
 
-Deno.test("a stream is read no faster than its client takes it", async () => {
+Deno.test("a streamed response obeys flow control, and a client that never opens its window is disconnected", async () => {
   let parts = 0;
   const body = new ReadableStream<Uint8Array>({
     pull: (controller) => {
@@ -244,7 +248,7 @@ const PART_BYTES = 16_384;
 const ABSENT = { 2: "request_timeout", 2000000: "body_too_large" };
 
 for (const [length, code] of Object.entries(ABSENT)) {
-  Deno.test(`a body of ${length} bytes that does not come gets ${code}, and is given up`, async () => {
+  Deno.test(`an announced body of ${length} bytes that never arrives fails with ${code}, and its stream is reset`, async () => {
     const failures: unknown[] = [];
     const handle = ({ failure }: HttpRequest) => {
       failures.push(failure?.code);
@@ -275,7 +279,7 @@ for (const [length, code] of Object.entries(ABSENT)) {
   });
 }
 
-Deno.test("a connection without requests is closed in time, or when another needs its place", async () => {
+Deno.test("an idle HTTP/2 connection is closed on timeout, or to make room at the connection limit", async () => {
   for (const limit of [{ idleMsMax: 50 }, { connectionsMax: 1, idleMsMax: 3_600_000 }]) {
     const listener = listen({
       ...OPTIONS,

@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import { Http1Parser } from "../../../server/listener/http1/parser.ts";
 import { ReadBuffer } from "../../../server/listener/read_buffer.ts";
 
-Deno.test("a read buffer is large only until a read does not fill it", () => {
+Deno.test("ReadBuffer grows while reads fill it and shrinks after a read that does not", () => {
   const buffer = new ReadBuffer((bytes) => bytes.slice());
   const sizes = [10, 4_096, 16_384, 65_536, 30_000, 10].map((sizeBytes) => {
     buffer.space.fill(7);
@@ -14,7 +14,7 @@ Deno.test("a read buffer is large only until a read does not fill it", () => {
   assertEquals(sizes, [4_096, 16_384, 65_536, 65_536, 16_384, 16_384]);
 });
 
-Deno.test("a parser has its small buffer again after a large body", () => {
+Deno.test("Http1Parser returns to its 4 KiB buffer after a large body", () => {
   const body = "x".repeat(0x20000);
   const framings = [
     `Content-Length: ${body.length}\r\n\r\n${body}`,

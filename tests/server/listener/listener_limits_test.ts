@@ -41,7 +41,7 @@ const OPTIONS: ListenerOptions = {
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 
-Deno.test("a head that does not come to its end is cut off", async () => {
+Deno.test("a connection is closed when its request headers do not complete within the timeout", async () => {
   const listener = open({ headersMsMax: 50 });
   using connection = await rawConnect(listener.port);
   await writeAll(connection, bytesOf("GET / HTTP/1.1\r\nHost: x\r\nX-Slow:"));
@@ -50,7 +50,7 @@ Deno.test("a head that does not come to its end is cut off", async () => {
   await listener.close();
 });
 
-Deno.test("a body that does not come to its end is cut off", async () => {
+Deno.test("a connection is closed when its request body does not complete within the timeout", async () => {
   const listener = open({ headersMsMax: 50, requestMsMax: 100 });
   using connection = await rawConnect(listener.port);
   await writeAll(connection, bytesOf("PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nabc"));
@@ -60,7 +60,7 @@ Deno.test("a body that does not come to its end is cut off", async () => {
 });
 
 for (const kind of ["whole", "streamed"] as const) {
-  Deno.test(`a client that does not take a ${kind} answer is let go`, async () => {
+  Deno.test(`a client that never reads a large ${kind} response body is disconnected after the timeout`, async () => {
     const body = new Uint8Array(64 * 1_048_576);
     const asked = Promise.withResolvers<void>();
     const listener = listen({
@@ -80,7 +80,7 @@ for (const kind of ["whole", "streamed"] as const) {
   });
 }
 
-Deno.test("a client that leaves before its long answer ends is not waited for", async () => {
+Deno.test("a streamed response is cancelled when its client disconnects", async () => {
   const cancelled = Promise.withResolvers<void>();
   const body = new ReadableStream<Uint8Array>({
     start: (controller) => controller.enqueue(new Uint8Array(10)),
@@ -95,7 +95,7 @@ Deno.test("a client that leaves before its long answer ends is not waited for", 
   await listener.close();
 });
 
-Deno.test("a connection without requests is closed", async () => {
+Deno.test("a keep-alive connection is closed after the idle timeout", async () => {
   const listener = open({ idleMsMax: 50 });
   using connection = await rawConnect(listener.port);
   await writeAll(connection, bytesOf("GET / HTTP/1.1\r\nHost: x\r\n\r\n"));
@@ -103,7 +103,7 @@ Deno.test("a connection without requests is closed", async () => {
   await listener.close();
 });
 
-Deno.test("a head over the limit is refused", async () => {
+Deno.test("request headers over the size limit get 431", async () => {
   const listener = open({ headerBytesMax: 16_384 });
   const request = (size: number) => head("GET /", [`X-Padding: ${"x".repeat(size)}`]);
   assertEquals((await rawExchange(listener.port, request(15_000))).status, 200);
@@ -111,7 +111,7 @@ Deno.test("a head over the limit is refused", async () => {
   await listener.close();
 });
 
-Deno.test("a connection over the limit takes the place of one that waits for a request", async () => {
+Deno.test("at the connection limit, a new connection evicts an idle one, or is dropped if all are busy", async () => {
   let slow = 0;
   const release = Promise.withResolvers<void>();
   const listener = listen({
@@ -141,7 +141,7 @@ Deno.test("a connection over the limit takes the place of one that waits for a r
   await listener.close();
 });
 
-Deno.test("a peer's frame over the limit ends its socket before it is held in memory", async () => {
+Deno.test("a peer's WebSocket frame over the size limit closes the socket and is not delivered", async () => {
   const received: number[] = [];
   const gone = Promise.withResolvers<string>();
   const listener = open({}, (peer) =>
@@ -161,7 +161,7 @@ Deno.test("a peer's frame over the limit ends its socket before it is held in me
   await listener.close();
 });
 
-Deno.test("a connection that is reset in the middle of an upgrade does no harm", async () => {
+Deno.test("the listener keeps serving after clients disconnect during a WebSocket upgrade", async () => {
   const listener = open({});
   for (let i = 0; i < 5; i++) {
     const connection = await rawConnect(listener.port);

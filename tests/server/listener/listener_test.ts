@@ -59,7 +59,7 @@ async function withListener(
   assertEquals(internalErrors, []);
 }
 
-Deno.test("requests come through whole, with method, key, headers and body", () =>
+Deno.test("a request's method, key, headers and body reach the app intact", () =>
   withListener(async ({ url, node }) => {
     const opened = await (await fetch(`${url}/sessions`, { method: "POST" })).json();
     const headers = { "Idempotency-Key": `${opened.session}/1` };
@@ -77,7 +77,7 @@ Deno.test("requests come through whole, with method, key, headers and body", () 
   }));
 
 Deno.test(
-  "a key is never taken for another, whatever the target looks like",
+  "request targets with dot segments or illegal characters are rejected, never normalized to another key",
   () =>
     withListener(async ({ listener, node }) => {
       const put = async (target: string, headers: readonly string[] = []) => {
@@ -115,7 +115,7 @@ Deno.test(
     }),
 );
 
-Deno.test("the Host header has no say in what is asked for", () =>
+Deno.test("a crafted Host header cannot change the path or query of a request", () =>
   withListener(async ({ listener }) => {
     for (
       const host of ["a/kv?prefix=", "a/kv/k?", "a/health?x=", "a?", "a#", "a\\b", "a b", "u@a"]
@@ -129,7 +129,7 @@ Deno.test("the Host header has no say in what is asked for", () =>
     }
   }));
 
-Deno.test("methods that exist nowhere get an answer", () =>
+Deno.test("unsupported methods get 405, OPTIONS * gets 204, and a malformed request line gets 400", () =>
   withListener(async ({ listener }) => {
     for (const method of ["TRACE", "PATCH", "PROPFIND"]) {
       assertEquals((await rawExchange(listener.port, head(`${method} /kv/a`))).status, 405, method);
@@ -138,7 +138,7 @@ Deno.test("methods that exist nowhere get an answer", () =>
     assertEquals((await rawExchange(listener.port, "rubbish\r\n\r\n")).status, 400);
   }));
 
-Deno.test("a body over the limit gets 413, announced or not", () =>
+Deno.test("a body over the limit gets 413, with or without Content-Length", () =>
   withListener(async ({ listener, url, node }) => {
     const body = new Uint8Array(LIMITS.requestBytesMax + 1).fill(0x20);
     const answer = await fetch(`${url}/kv/k`, { method: "PUT", body });
@@ -155,7 +155,7 @@ Deno.test("a body over the limit gets 413, announced or not", () =>
     assertEquals(node.proposals, []);
   }));
 
-Deno.test("a body of another length than announced proposes nothing", () =>
+Deno.test("a PUT whose body is shorter or longer than its Content-Length proposes no write", () =>
   withListener(async ({ listener, node }) => {
     const short = await rawConnect(listener.port);
     const bytes = new TextEncoder().encode(
@@ -169,7 +169,7 @@ Deno.test("a body of another length than announced proposes nothing", () =>
     assertEquals(node.proposals, []);
   }));
 
-Deno.test("a peer's socket is handed over and carries frames both ways", () =>
+Deno.test("a peer's WebSocket is passed to onPeerSocket and carries frames both ways", () =>
   withListener(async ({ url, peers }) => {
     const socket = new WebSocket(url.replace("http", "ws") + PEER_PATH);
     socket.binaryType = "arraybuffer";
@@ -192,7 +192,7 @@ Deno.test("a peer's socket is handed over and carries frames both ways", () =>
     await Promise.all([closed, gone]);
   }));
 
-Deno.test("sockets elsewhere, and those of web pages, are refused", () =>
+Deno.test("a WebSocket upgrade gets 404 at an unknown path, and 403 at the peer path if it has an Origin", () =>
   withListener(async ({ listener, peers }) => {
     const upgrade = [
       "Upgrade: websocket",
@@ -220,7 +220,7 @@ Deno.test("sockets elsewhere, and those of web pages, are refused", () =>
     assertEquals(peers, []);
   }));
 
-Deno.test(`who asks on without reading is answered no further than it reads`, async () => {
+Deno.test("a client that pipelines requests without reading responses gets backpressure, while others are served", async () => {
   let answers = 0;
   const fetchLarge = () => {
     answers++;
@@ -247,7 +247,7 @@ const LARGE_BYTES = 1_048_576;
 const PIPELINED = 60;
 const KERNEL_BYTES_MAX = 20_971_520;
 
-Deno.test("an offer of another protocol is passed over", () =>
+Deno.test("an Upgrade header for h2c or TLS is ignored and the request is served normally", () =>
   withListener(async ({ listener, url }) => {
     await (await fetch(`${url}/kv/k`, { method: "PUT", body: '{"value":1}' })).body?.cancel();
     const offer = ["Connection: Upgrade, HTTP2-Settings, close", "HTTP2-Settings: AAMAAABk"];
@@ -258,7 +258,7 @@ Deno.test("an offer of another protocol is passed over", () =>
     }
   }));
 
-Deno.test("what is no handshake of a WebSocket is the client's mistake", () =>
+Deno.test("a WebSocket handshake with a bad key or version gets 400 and logs no error", () =>
   withListener(async ({ listener, peers }) => {
     const printed: unknown[] = [];
     const { error } = console;
@@ -282,7 +282,7 @@ Deno.test("what is no handshake of a WebSocket is the client's mistake", () =>
     assertEquals([peers, printed], [[], []]);
   }));
 
-Deno.test("a taken port is named", () =>
+Deno.test("listen throws PortTakenError with the port number if the port is in use", () =>
   withListener(({ listener }) => {
     const error = assertThrows(
       () => listen({ ...OPTIONS, address: { host: "127.0.0.1", port: listener.port } }),
@@ -301,7 +301,7 @@ const OPTIONS: ListenerOptions = {
   limits: LISTENER_LIMITS,
 };
 
-Deno.test(`closing waits for requests under way`, async () => {
+Deno.test("close waits for in-flight requests", async () => {
   const arrived = Promise.withResolvers<void>();
   const release = Promise.withResolvers<void>();
   const listener = listen({
@@ -321,7 +321,7 @@ Deno.test(`closing waits for requests under way`, async () => {
   await assertRejects(() => rawConnect(listener.port), Deno.errors.ConnectionRefused);
 });
 
-Deno.test(`closing breaks what does not end in time`, async () => {
+Deno.test("close aborts requests that are still running after closeMsMax", async () => {
   const arrived = Promise.withResolvers<void>();
   const release = Promise.withResolvers<void>();
   const listener = listen({
@@ -341,15 +341,15 @@ Deno.test(`closing breaks what does not end in time`, async () => {
 });
 
 const lingering: Readonly<Record<string, string>> = {
-  "does not take its answer": "GET / HTTP/1.1\r\nHost: x\r\n\r\n",
-  "owes the rest of what was answered":
+  "never reads its response": "GET / HTTP/1.1\r\nHost: x\r\n\r\n",
+  "never finishes its request body":
     "PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\nabc",
   "holds an HTTP/2 connection": "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
-  "stops in the middle of a head": "GET / HTTP/1.1\r\nHo",
+  "stalls in the middle of its headers": "GET / HTTP/1.1\r\nHo",
 };
 for (const [what, text] of Object.entries(lingering)) {
   Deno.test({
-    name: `a client that ${what} does not hold up closing`,
+    name: `a client that ${what} does not block the listener's close`,
     fn: async () => {
       const answered = Promise.withResolvers<void>();
       const listener = listen({
@@ -373,7 +373,7 @@ for (const [what, text] of Object.entries(lingering)) {
   });
 }
 
-Deno.test(`an idle connection does not hold up closing`, async () => {
+Deno.test("an idle connection does not block the listener's close", async () => {
   const listener = listen(OPTIONS);
   using connection = await rawConnect(listener.port);
   await writeAll(connection, new TextEncoder().encode("GET / HTTP/1.1\r\nHost: x\r\n\r\n"));

@@ -43,7 +43,7 @@ const WRITES = [
   ["PATCH", "/v1/kv/a"],
 ] as const;
 
-Deno.test("a page from elsewhere changes nothing, whatever kind of request it makes", async () => {
+Deno.test("writes from an origin that is not allowed get 403 forbidden_origin and propose nothing", async () => {
   for (
     const origin of [OTHER, "null", "http://node.test", "http://node.test:8001.evil.test", "x"]
   ) {
@@ -61,7 +61,7 @@ Deno.test("a page from elsewhere changes nothing, whatever kind of request it ma
   }
 });
 
-Deno.test("a page from elsewhere is shown nothing", async () => {
+Deno.test("an origin that is not allowed gets no CORS headers, on GET or on preflight", async () => {
   for (const allowed of [[], [APP]]) {
     const { request } = pageAt(OTHER, allowed);
     for (const path of ["/v1/kv", "/kv/none", "/health", "/openapi.json"]) {
@@ -78,7 +78,7 @@ Deno.test("a page from elsewhere is shown nothing", async () => {
   }
 });
 
-Deno.test("a page whose name leads to the node's address is refused, and told which flag lets it in", async () => {
+Deno.test("a DNS-rebinding request gets 403 with a message that names --cors-origin", async () => {
   const rebound = "http://rebound.test:8001";
   const headers = { host: "rebound.test:8001" };
   const { port, request } = pageAt(rebound);
@@ -94,7 +94,7 @@ Deno.test("a page whose name leads to the node's address is refused, and told wh
   assertEquals((await pageAt(null).request("PUT", "/v1/kv/a", headers)).status, 200);
 });
 
-Deno.test("a node goes by its own names, localhost, and any IP address", () => {
+Deno.test("Origins.isOwn accepts only the node's configured names, localhost and IP addresses", () => {
   const origins = new Origins([], ["::1", "db1.example:8001", "Node.Test"]);
   const own = ["db1.example", "node.test:9", "localhost:8001", "kv.localhost", "LOCALHOST.:1"];
   for (const host of [...own, "127.0.0.1:8001", "10.1.2.3", "[::1]:8001", "[fe80::1]"]) {
@@ -107,7 +107,7 @@ Deno.test("a node goes by its own names, localhost, and any IP address", () => {
   }
 });
 
-Deno.test("the node's own pages, and programs that are none, do everything", async () => {
+Deno.test("same-origin requests and requests without an Origin header can write, and get no CORS allow header", async () => {
   for (const origin of [OWN, "https://node.test:8001", null]) {
     for (const allowed of [[], [APP]]) {
       const { request } = pageAt(origin, allowed);
@@ -119,7 +119,7 @@ Deno.test("the node's own pages, and programs that are none, do everything", asy
   }
 });
 
-Deno.test("a page that is let in does everything, after the preflight that browsers make", async () => {
+Deno.test("an allowed origin passes the preflight, can write, and gets CORS headers on errors too", async () => {
   for (const [allowed, shown] of [[[APP], APP], [["*"], "*"]] as const) {
     const { request } = pageAt(APP, allowed);
     const preflight = await request("OPTIONS", "/v1/kv/a", {
@@ -148,7 +148,7 @@ Deno.test("a page that is let in does everything, after the preflight that brows
   }
 });
 
-Deno.test("a list of origins is read strictly", () => {
+Deno.test("parseOrigins accepts only * or a list of exact origins", () => {
   assertEquals(parseOrigins("*"), ["*"]);
   assertEquals(parseOrigins("https://a.test, http://localhost:5173"), [
     "https://a.test",
@@ -169,7 +169,7 @@ Deno.test("a list of origins is read strictly", () => {
   }
 });
 
-Deno.test("a WebSocket is for the node's own pages, those let in, and programs that are none", () => {
+Deno.test("upgradeFailure permits a WebSocket only from the same origin, an allowed origin or no origin", () => {
   const upgrade = (origin: string | null, allowed: readonly string[] = []) =>
     upgradeFailure({
       path: "/v1/ws",
@@ -192,7 +192,7 @@ Deno.test("a WebSocket is for the node's own pages, those let in, and programs t
   }
 });
 
-Deno.test("the origin of a WebSocket is looked at", async () => {
+Deno.test("a running node checks the Origin, subprotocol and path of a WebSocket upgrade", async () => {
   await withNode(async ({ url }) => {
     const answer = async (path: string, headers: Record<string, string>) => {
       const { hostname, port } = new URL(url);
@@ -228,7 +228,7 @@ Deno.test("the origin of a WebSocket is looked at", async () => {
   }, { listener: { origins: new Origins([APP]) } });
 });
 
-Deno.test("node.fetch leaves the origin to its caller, and node.app checks it", async () => {
+Deno.test("node.fetch skips the Origin check, while node.app.fetch enforces it", async () => {
   await using kv = await RaftKV.open();
   const put = () =>
     new Request(`${OWN}/kv/a`, { method: "PUT", headers: { origin: OTHER }, body: '{"value":1}' });

@@ -66,7 +66,7 @@ async function serve(onMessage: OnMessage = () => {}) {
   };
 }
 
-Deno.test("frames of any size cross in both directions at once", async () => {
+Deno.test("peer frames from 1 byte to 1 MiB are echoed intact over TLS", async () => {
   await using port = await serve((socket, bytes) => socket.send(bytes.slice()));
   const sizes = [1, 2 ** 20, 300, 16_384, 2 ** 20, 2 ** 20, 65_536, 2];
   const sent = sizes.map((sizeBytes) => new Uint8Array(randomBytes(sizeBytes)));
@@ -83,7 +83,7 @@ Deno.test("frames of any size cross in both directions at once", async () => {
   await until("the close", () => port.peers.closed === 1);
 });
 
-Deno.test("frames that come with the request arrive", async () => {
+Deno.test("frames sent in the same write as the upgrade request are delivered", async () => {
   let count = 0;
   await using port = await serve(() => count++);
   const client = await port.connect();
@@ -101,7 +101,7 @@ const ENDINGS: Readonly<Record<string, OnMessage>> = {
 };
 
 for (const [name, onMessage] of Object.entries(ENDINGS)) {
-  Deno.test(`a peer that ${name} leaves no connection`, async () => {
+  Deno.test(`the connection is released for a TLS peer that ${name}`, async () => {
     await using port = await serve(onMessage);
     const client = await port.connect();
     client.once("data", () => client.write(FRAME)).write(UPGRADE);
@@ -109,7 +109,7 @@ for (const [name, onMessage] of Object.entries(ENDINGS)) {
   });
 }
 
-Deno.test("a peer that leaves at any stage leaves no connection", async () => {
+Deno.test("the connection is released when a TLS peer disconnects at any stage of the upgrade or a frame", async () => {
   await using port = await serve();
   const bytes = Buffer.concat([UPGRADE, FRAME, Buffer.from("no frame")]);
   for (const beyond of [-1, 0, 3, FRAME.length, Infinity]) {
@@ -122,7 +122,7 @@ Deno.test("a peer that leaves at any stage leaves no connection", async () => {
   await until("each close", () => port.peers.closed === port.peers.opened);
 });
 
-Deno.test("a peer counts as a connection, and ends with the listener", async () => {
+Deno.test("a TLS peer counts as a connection and is disconnected when the listener closes", async () => {
   await using owned = new AsyncDisposableStack();
   const port = owned.use(await serve());
   const client = await port.connect();

@@ -46,7 +46,7 @@ async function connected(site: InProcessCluster, pieceBytes: number, review?: Re
   return { client, stream, socket, counted };
 }
 
-Deno.test("a malformed hello that is there at once fails only its handshake", async () => {
+Deno.test("handshake rejects a malformed ClientHello that is already buffered", async () => {
   await using site = new InProcessCluster();
   const pieces = [Uint8Array.of(3, 1, 0, 4, 1, 0, 0, 0)];
   const stream = new TlsStream({
@@ -68,7 +68,7 @@ Deno.test("a malformed hello that is there at once fails only its handshake", as
   );
 });
 
-Deno.test("a handshake can begin again although its hello arrives byte by byte", async () => {
+Deno.test("a handshake can restart with another TLS context when the ClientHello arrives byte by byte", async () => {
   await using site = new InProcessCluster();
   const secureContext = createSecureContext({ ...site.certificates("n1"), maxVersion: "TLSv1.2" });
   const review: Review = (first) => first.getProtocol() === "TLSv1.3" ? [{ secureContext }] : [];
@@ -79,7 +79,7 @@ Deno.test("a handshake can begin again although its hello arrives byte by byte",
   assertEquals(protocol, "TLSv1.2");
 });
 
-Deno.test("bytes arrive whole and then end, however the connection and the reader cut them", async () => {
+Deno.test("read returns all bytes and then EOF for any chunk and buffer size, and write works after a half-close", async () => {
   await using site = new InProcessCluster();
   for (const [pieceBytes, spaceBytes] of [[7, 65_536], [65_536, 100]] as const) {
     const { client, stream } = await connected(site, pieceBytes);
@@ -99,7 +99,7 @@ Deno.test("bytes arrive whole and then end, however the connection and the reade
   }
 });
 
-Deno.test("the stream takes no more from a client than its reader asks for", async () => {
+Deno.test("TlsStream applies backpressure to a client that sends faster than it is read", async () => {
   await using site = new InProcessCluster();
   const { client, stream, counted } = await connected(site, Infinity);
   const flood = writeAll(client, new Uint8Array(2 ** 25)).catch(() => {});
@@ -116,7 +116,7 @@ Deno.test("the stream takes no more from a client than its reader asks for", asy
   await assertRejects(() => stream.write(Uint8Array.of(1)));
 });
 
-Deno.test("a damaged record ends the connection", async () => {
+Deno.test("a corrupted TLS record closes the connection", async () => {
   await using site = new InProcessCluster();
   const { client, stream, counted } = await connected(site, 65_536);
   using _ = client;
@@ -126,7 +126,7 @@ Deno.test("a damaged record ends the connection", async () => {
   await assertRejects(() => stream.write(Uint8Array.of(1)), Error, "closed");
 });
 
-Deno.test("a socket that is handed over gives each byte once and in order, with or without pauses", async () => {
+Deno.test("the socket from handOver emits each byte once and in order, with or without pauses", async () => {
   await using site = new InProcessCluster();
   for (const [pieceBytes, pauses] of [[7, true], [65_536, true], [65_536, false]] as const) {
     const { client, stream } = await connected(site, pieceBytes);
@@ -147,7 +147,7 @@ Deno.test("a socket that is handed over gives each byte once and in order, with 
   }
 });
 
-Deno.test("a socket that is handed over ends, although it pauses at the last of many bytes", async () => {
+Deno.test("the socket from handOver emits end even if it is paused on a last chunk above the high-water mark", async () => {
   await using site = new InProcessCluster();
   const defaultBytes = getDefaultHighWaterMark(false);
   // The default of Windows, which the last read exceeds.
@@ -165,7 +165,7 @@ Deno.test("a socket that is handed over ends, although it pauses at the last of 
   stream.close();
 });
 
-Deno.test("a socket that is handed over takes nothing from its client while it is paused", async () => {
+Deno.test("the socket from handOver applies backpressure to the client while paused", async () => {
   await using site = new InProcessCluster();
   const { client, stream, counted } = await connected(site, Infinity);
   using _ = client;
@@ -183,7 +183,7 @@ Deno.test("a socket that is handed over takes nothing from its client while it i
   stream.close();
 });
 
-Deno.test("a socket that is handed over stops reading after the client's last record", async () => {
+Deno.test("the socket from handOver stops reading the connection after the client closes its side of TLS", async () => {
   await using site = new InProcessCluster();
   const { client, stream, counted } = await connected(site, Infinity);
   using _ = client;
@@ -195,7 +195,7 @@ Deno.test("a socket that is handed over stops reading after the client's last re
   assertLess(90, counted.trailingReads);
 });
 
-Deno.test("a stream that has ended is not handed over, since its socket may report nothing more", async () => {
+Deno.test("handOver throws on a closed stream", async () => {
   await using site = new InProcessCluster();
   const { client, stream } = await connected(site, Infinity);
   using _ = client;
@@ -203,7 +203,7 @@ Deno.test("a stream that has ended is not handed over, since its socket may repo
   assertThrows(() => stream.handOver(new Uint8Array()), Error, "closed");
 });
 
-Deno.test("a socket that is handed over reads on after bytes that arrived during a pause", async () => {
+Deno.test("the socket from handOver keeps reading after data arrived during a pause", async () => {
   await using site = new InProcessCluster();
   const { client, stream, counted } = await connected(site, Infinity);
   using _ = client;
@@ -224,7 +224,7 @@ Deno.test("a socket that is handed over reads on after bytes that arrived during
 });
 
 Deno.test(
-  "a client that leaves before its handshake starts leaves nothing in memory",
+  "a client that disconnects before its TLS handshake starts leaks no memory",
   heavy,
   async () => {
     await using site = new InProcessCluster();

@@ -36,7 +36,7 @@ function open(options: Partial<ListenerOptions>) {
 
 const portOf = ({ url }: { readonly url: string }) => Number(new URL(url).port);
 
-Deno.test("a client that has gone before it is accepted is no reason to refuse others", async () => {
+Deno.test("the listener keeps accepting after accept fails with NotConnected for a reset client", async () => {
   const { listen: original } = Deno;
   using restore = new DisposableStack();
   restore.defer(() => void (Deno.listen = original));
@@ -53,7 +53,7 @@ Deno.test("a client that has gone before it is accepted is no reason to refuse o
   assertEquals([(await rawExchange(listener.port, head("GET /"))).status, reasons], [200, []]);
 });
 
-Deno.test("UTF-8 in a query means the same in both versions of HTTP", async () => {
+Deno.test("raw UTF-8 in a query is percent-encoded identically for HTTP/1.1 and HTTP/2", async () => {
   const queries: string[] = [];
   await using listener = open({ handle: ({ query }) => ok(`${queries.push(query)}`) });
   await rawExchange(listener.port, head("GET /?key=\xc3\xa9"));
@@ -68,7 +68,7 @@ Deno.test("UTF-8 in a query means the same in both versions of HTTP", async () =
   assertEquals(queries, ["key=%c3%a9", "key=%c3%a9"]);
 });
 
-Deno.test("a half-close ends a watch, but not a list", async () => {
+Deno.test("a client's TCP half-close ends a watch, but a list response is still sent in full", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   await site.connect(node).put("a", 1);
@@ -82,7 +82,7 @@ Deno.test("a half-close ends a watch, but not a list", async () => {
   assertEquals((await ask("/v1/watch?key=a")).status, 200);
 });
 
-Deno.test("OPTIONS * is answered, and an offer of h2c is ignored", async () => {
+Deno.test("OPTIONS * gets 204, and an h2c Upgrade header is ignored", async () => {
   await using site = new InProcessCluster();
   const port = portOf(await site.start({ data: ":memory:" }));
   assertEquals((await rawExchange(port, head("OPTIONS *"))).status, 204);
@@ -90,7 +90,7 @@ Deno.test("OPTIONS * is answered, and an offer of h2c is ignored", async () => {
   assertEquals((await rawExchange(port, offer)).status, 200);
 });
 
-Deno.test("a client that lacks TLS or a certificate learns what it needs", async () => {
+Deno.test("a mutual TLS node serves /livez in plaintext and explains a missing TLS or client certificate", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ ...site.tls, "tls-mode": "mutual", data: ":memory:" });
   const url = `http://127.0.0.1:${portOf(node)}`;
@@ -103,12 +103,12 @@ Deno.test("a client that lacks TLS or a certificate learns what it needs", async
   assertStringIncludes(await (await fetch(`${node.url}/kv`, { client })).text(), "version 3");
 });
 
-Deno.test("an object is the id of no lease", async () => {
+Deno.test("revoking a lease whose id is an object fails with lease_not_found", async () => {
   const parsed = Promise.try(() => leaseRevoke.parse({ lease: { toString: 1 } }));
   assertEquals(await outcomeOf(parsed), "lease_not_found");
 });
 
-Deno.test("a WebSocket whose message stays unfinished is let go, and no other", async () => {
+Deno.test("a WebSocket that leaves a message unfinished is disconnected on timeout, while an idle one stays open", async () => {
   await using listener = open({
     limits: { ...LISTENER_LIMITS, requestMsMax: 3_000, closeMsMax: 1 },
   });
@@ -122,7 +122,7 @@ Deno.test("a WebSocket whose message stays unfinished is let go, and no other", 
   assertEquals([await unfinished.closeCode(), listener.connections], [null, 1]);
 });
 
-Deno.test("the memory of arriving bodies is checked between two ticks, too", async () => {
+Deno.test("a connection over the memory limit for request bodies is terminated on receipt, before the next tick", async () => {
   const connections = new Connections(systemHost, { limitMsMin: 60_000 });
   let ended = 0;
   connections.add({

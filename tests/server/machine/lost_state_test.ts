@@ -47,7 +47,7 @@ const MISTAKES = {
 };
 
 for (const [reason, mistakes] of Object.entries(MISTAKES)) {
-  Deno.test(`after ${reason}, the node saves nothing until a restart replays cleanly`, async () => {
+  Deno.test(`after ${reason}, the node reports it, writes no snapshot, and recovers by log replay on restart`, async () => {
     await using places = new Places();
     const shell = shellAt(places.urlOf(0));
     {
@@ -80,7 +80,7 @@ async function takeSnapshot(url: string): Promise<number> {
   return response.status;
 }
 
-Deno.test("after a loss no snapshot of a peer replaces the log, and backups still count as sound", () => {
+Deno.test("a machine that lost its state rejects a peer's snapshot, but its backup verifier still accepts it", () => {
   const machine = listOf(NO_STATE).create() as AnyProgramMachine;
   const slices = [...listOf().create().snapshot()];
   machine.apply(entryOf(listOf().encode("slip")));
@@ -88,7 +88,7 @@ Deno.test("after a loss no snapshot of a peer replaces the log, and backups stil
   assertEquals([...verifiedSlices(slices, { verifier: () => machine.backupVerifier() })], slices);
 });
 
-Deno.test("an explicit undefined, a machine without state and a refusal are no loss", () => {
+Deno.test("an explicit undefined state, a stateless machine and a refused command do not count as lost state", () => {
   const lossAfter = (state: unknown, returned: unknown) => {
     const defined = listOf({ initial: () => state, apply: () => returned });
     const machine = defined.create() as AnyProgramMachine;
@@ -106,7 +106,7 @@ Deno.test("an explicit undefined, a machine without state and a refusal are no l
   assertMatch(lossAfter(0, { result: 1 })!, /no state/);
 });
 
-Deno.test("health warns of an instance of a class for as long as the state holds it", async () => {
+Deno.test("health warns that no snapshot can be saved for as long as the state holds a class instance", async () => {
   class Draft {}
   await using places = new Places();
   const apply = (_: unknown, isDraft: boolean) => ({ state: isDraft ? new Draft() : 1, result: 1 });

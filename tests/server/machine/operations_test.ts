@@ -44,7 +44,7 @@ async function openRoutes(
   return open;
 }
 
-Deno.test("the routes need the root token or the secret, and probes need neither", async () => {
+Deno.test("operator routes need the root token or cluster secret, while health probes need no token", async () => {
   await using places = new Places();
   const root = "r".repeat(40);
   Deno.writeTextFileSync(`${places.root}/token`, root);
@@ -64,7 +64,7 @@ Deno.test("the routes need the root token or the secret, and probes need neither
   }
 });
 
-Deno.test("without either the routes are off, but for the members to peers at the port", async () => {
+Deno.test("without a root token or secret, operator routes are refused, except /cluster/members for peers", async () => {
   await using group = await RaftKV.openMachine(seats, { listen: "127.0.0.1:0" });
   const { url } = group.node;
   const token = memberTokenOf();
@@ -75,7 +75,7 @@ Deno.test("without either the routes are off, but for the members to peers at th
   assertStringIncludes(stderr, "neither a root token nor a secret");
 });
 
-Deno.test("status, health, members and metrics describe the node", async () => {
+Deno.test("status, health, member list and /metrics work on a node with a custom state machine", async () => {
   await using places = new Places();
   await using group = await RaftKV.openMachine(seats, places.listening());
   await group.propose(1);
@@ -92,7 +92,7 @@ Deno.test("status, health, members and metrics describe the node", async () => {
   );
 });
 
-Deno.test("a saved and a scheduled backup restore the state and its version", async () => {
+Deno.test("manual and scheduled backups both restore a custom machine's state and version", async () => {
   await using places = new Places();
   const [saved, folder] = [`${places.root}/saved.backup`, `${places.root}/backups`];
   const shell = shellAt(places.urlOf(0));
@@ -124,7 +124,7 @@ Deno.test("a saved and a scheduled backup restore the state and its version", as
   assertEquals(places.errors, []);
 });
 
-Deno.test("a state that would not come back gets no backup, and the operator learns why", async () => {
+Deno.test("snapshot save fails and names the offending value if the state cannot be serialized", async () => {
   await using places = new Places();
   await using group = await RaftKV.openMachine(seats, places.listening());
   await group.propose(-1);
@@ -133,7 +133,7 @@ Deno.test("a state that would not come back gets no backup, and the operator lea
   assertStringIncludes(stderr, "state.get(-1) is an instance of RegExp");
 });
 
-Deno.test("recover refuses the directory of a program, with and without a snapshot", async () => {
+Deno.test("recover refuses the data directory of a custom state machine, with or without a snapshot", async () => {
   await using places = new Places();
   for (const [at, seat] of [1, -1].entries()) {
     const options = places.alone(at);

@@ -16,7 +16,7 @@ const tally = defineStateMachine({
   query: ({ seen }) => seen.size,
 });
 
-Deno.test("a result is a copy of its moment, and a follower gets an equal one", async () => {
+Deno.test("a command's result is copied at apply time and round-trips to a follower", async () => {
   await using group = await RaftKV.openMachine(tally);
   const results = await Promise.all([1, 2].map((number) => group.propose(number)));
   assertEquals(results, [{ seen: new Set([1]) }, { seen: new Set([1, 2]) }]);
@@ -27,7 +27,7 @@ Deno.test("a result is a copy of its moment, and a follower gets an equal one", 
   assertEquals(tally.create().decodeResult(leader.encodeResult(result)), result);
 });
 
-Deno.test("a command that may have changed the state is not reported as refused", async () => {
+Deno.test("an unencodable result after an in-place state change gives a TypeError, not a refusal", async () => {
   await using group = await RaftKV.openMachine(tally);
   await assertRejects(() => group.propose(-1), TypeError, "have taken effect");
   assertEquals(await group.query(), 1);
@@ -40,13 +40,13 @@ function throwerOf(thrown: unknown) {
   return defineStateMachine<number, null, null>({ initial: () => 0, apply, query: () => 0 });
 }
 
-Deno.test("a thrown value without a text refuses its command, and ends no node", async () => {
+Deno.test("apply throwing a value with no string form refuses the command and does not crash the node", async () => {
   await using group = await RaftKV.openMachine(throwerOf({ toString: 1 }));
   await assertRejects(() => group.propose(null), CommandRefused, "without a text");
   assertEquals(await group.query(), 0);
 });
 
-Deno.test("nodes compare the message of a refusal only while older releases may be members", () => {
+Deno.test("the state hash includes a refusal's message only before cluster version 7", () => {
   const hashOf = (message: string, before: readonly Entry[]) => {
     const defined = throwerOf(new Error(message));
     const machine = defined.create();
@@ -57,7 +57,7 @@ Deno.test("nodes compare the message of a refusal only while older releases may 
   assertNotEquals(hashOf("To little", []), hashOf("Too little", []));
 });
 
-Deno.test("a change to a part that the new state shares is not reported as refused", async () => {
+Deno.test("an unencodable result after mutating part of the old state gives a TypeError, not a refusal", async () => {
   await using group = await RaftKV.openMachine(defineStateMachine({
     initial: () => ({ list: [0] }),
     apply: ({ list }, item: number) => ({ state: { list }, result: BigInt(list.push(item)) }),
@@ -71,7 +71,7 @@ class Ticket {
   seats = [1];
 }
 
-Deno.test("at a sole member, the copy of a result keeps its classes", async () => {
+Deno.test("on a single node, propose returns a deep copy of the result that keeps its classes", async () => {
   class Secret {
     #number = 7;
     read(): number {
@@ -92,7 +92,7 @@ Deno.test("at a sole member, the copy of a result keeps its classes", async () =
   assertEquals(kept, initial());
 });
 
-Deno.test("leader and follower give the same copy of any result, under each cluster version", () => {
+Deno.test("leader and follower return equal copies of a result, before and after cluster version 7", () => {
   for (const before of [[], [SET_VERSION]]) {
     const ticket = new Ticket();
     const kept = [NaN, -0, undefined, "text", { $: 1 }, new Map([[1, new Date(2)]])];
@@ -112,7 +112,7 @@ Deno.test("leader and follower give the same copy of any result, under each clus
   }
 });
 
-Deno.test("a command that JSON would empty is not proposed, and any other is", async () => {
+Deno.test("propose rejects a command whose content JSON would drop (Set, Map, RegExp) and accepts others", async () => {
   await using group = await RaftKV.openMachine(defineStateMachine({
     initial: (): unknown[] => [],
     apply: (all, command: unknown) => ({ state: [...all, command], result: null }),
@@ -128,7 +128,7 @@ Deno.test("a command that JSON would empty is not proposed, and any other is", a
   assertEquals(await group.query(), [[{}, [], {}, { seats: [1] }, [1], null]]);
 });
 
-Deno.test("at a sole member, a result keeps the fields that its class has in a WeakMap", async () => {
+Deno.test("on a single node, a result keeps the fields that its class stores in a WeakMap", async () => {
   const amounts = new WeakMap<object, number>();
   class Price {
     constructor(amount: number) {
@@ -143,7 +143,7 @@ Deno.test("at a sole member, a result keeps the fields that its class has in a W
   assertEquals(amounts.get(await group.propose(7)), 7);
 });
 
-Deno.test("at a sole member, a result is its constant unless a part of that can change", async () => {
+Deno.test("on a single node, a frozen result is returned by identity unless it has a mutable part", async () => {
   class Verdict {
     constructor(readonly detail: unknown) {}
   }
@@ -157,7 +157,7 @@ Deno.test("at a sole member, a result is its constant unless a part of that can 
   assertEquals((await group.propose(1))!.detail === results[1]!.detail, false);
 });
 
-Deno.test("a command that has only private fields is not proposed", async () => {
+Deno.test("propose rejects a command object that has only private fields", async () => {
   class Step {
     #size = 7;
     get size(): number {

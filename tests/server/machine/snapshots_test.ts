@@ -32,7 +32,7 @@ function collectorOf(valueOf: (command: number) => unknown, calls: number[] = []
   });
 }
 
-Deno.test("a clean stop keeps Map, Set, Date and bigint, and no command is applied again", async () => {
+Deno.test("the snapshot at shutdown keeps Map, Set, Date and bigint, and a restart reapplies no command", async () => {
   await using places = new Places();
   const calls: number[] = [];
   const valueOf = (command: number) => new Set([BigInt(command), new Date(command)]);
@@ -44,26 +44,30 @@ Deno.test("a clean stop keeps Map, Set, Date and bigint, and no command is appli
   assertEquals([calls, places.errors], [[1, 2, 3], []]);
 });
 
-Deno.test("a program that often stops keeps two snapshots and a short log", heavy, async () => {
-  await using places = new Places();
-  const machine = defineStateMachine({
-    initial: () => 0,
-    apply: (count, _: string) => ({ state: count + 1, result: count + 1 }),
-    query: (count) => count,
-  });
-  for (let count = 1; count <= 4; count++) {
-    await using group = await RaftKV.openMachine(machine, places.alone());
-    assertEquals(await group.propose("x".repeat(9_000_000)), count);
-  }
-  const snapshots = places.filesOf("snapshot");
-  await (await RaftKV.openMachine(machine, places.alone())).close();
-  assertEquals([snapshots.length, places.filesOf("snapshot")], [2, snapshots]);
-  assert(!places.filesOf("wal").some((name) => name.endsWith("-0000000000000001.log")));
-});
+Deno.test(
+  "repeated restarts keep only two snapshots and delete the oldest log segment",
+  heavy,
+  async () => {
+    await using places = new Places();
+    const machine = defineStateMachine({
+      initial: () => 0,
+      apply: (count, _: string) => ({ state: count + 1, result: count + 1 }),
+      query: (count) => count,
+    });
+    for (let count = 1; count <= 4; count++) {
+      await using group = await RaftKV.openMachine(machine, places.alone());
+      assertEquals(await group.propose("x".repeat(9_000_000)), count);
+    }
+    const snapshots = places.filesOf("snapshot");
+    await (await RaftKV.openMachine(machine, places.alone())).close();
+    assertEquals([snapshots.length, places.filesOf("snapshot")], [2, snapshots]);
+    assert(!places.filesOf("wal").some((name) => name.endsWith("-0000000000000001.log")));
+  },
+);
 
 class Seat {}
 
-Deno.test("a state that would not come back is reported at once, and keeps its log", async () => {
+Deno.test("a state that cannot be serialized is reported at once, and is restored from the log, not a snapshot", async () => {
   await using places = new Places();
   const machine = collectorOf((command) => command === 2 ? new Seat() : command);
   {
@@ -79,8 +83,11 @@ Deno.test("a state that would not come back is reported at once, and keeps its l
   assert((await group.query()).get(2) instanceof Seat);
 });
 
-Deno.test("a program without onEvent gets that report on the console", heavy, async () => {
-  const program = `
+Deno.test(
+  "without onEvent, a state that cannot be serialized is reported on stderr",
+  heavy,
+  async () => {
+    const program = `
     import { defineStateMachine, RaftKV } from "@raftkv/embed";
     const apply = () => ({ state: { pattern: /a/ }, result: null });
     await using group = await RaftKV.openMachine(
@@ -89,14 +96,15 @@ Deno.test("a program without onEvent gets that report on the console", heavy, as
     );
     await group.propose(1);
   `;
-  await using places = new Places();
-  const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
-  const args = ["eval", "--quiet", "--config", config, program, places.root];
-  const { stderr } = await run(Deno.execPath(), args);
-  assertStringIncludes(stderr, "state.pattern is an instance of RegExp");
-});
+    await using places = new Places();
+    const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
+    const args = ["eval", "--quiet", "--config", config, program, places.root];
+    const { stderr } = await run(Deno.execPath(), args);
+    assertStringIncludes(stderr, "state.pattern is an instance of RegExp");
+  },
+);
 
-Deno.test("a snapshot is of its moment, although apply changes the state in place", () => {
+Deno.test("a snapshot is unaffected by a later apply that mutates the state in place", () => {
   const defined = collectorOf(String);
   const machine = defined.create();
   machine.apply(entryOf(defined.encode(1)));
@@ -129,7 +137,7 @@ const SET_VERSION = encodeMachineEntry({
   storeId: "0123456789abcdef",
 });
 
-Deno.test("entries and snapshots have fixed bytes, those of older releases until all read more", () => {
+Deno.test("entries and snapshots match golden bytes, with the legacy snapshot format before cluster version 7", () => {
   const machine = machineOnNode((command) => [command]);
   const hexOf = () => concatBytes([...machine.snapshot()]).toHex();
   assertEquals(hexOf(), "0100000000000000" + "3b9584c3" + "5b355d");
@@ -142,7 +150,7 @@ Deno.test("entries and snapshots have fixed bytes, those of older releases until
   assertEquals(collectorOf(String).encode(5, { version: 2 }).toHex(), "f80235");
 });
 
-Deno.test("older members get no snapshot that they would misread, and a backup needs none of them", () => {
+Deno.test("before cluster version 7, a state with a Set cannot be snapshotted but can be backed up", () => {
   const machine = machineOnNode((command) => new Set([command]));
   assertThrows(
     () => [...machine.snapshot()],
@@ -179,20 +187,20 @@ const AS_BYTES: Conversions = {
   restore: (bytes) => bytes,
 };
 
-Deno.test("the bytes of a program's own snapshot are those of its moment", () => {
+Deno.test("bytes returned by a custom snapshot function are copied, so later mutation has no effect", () => {
   const state = Uint8Array.of(1);
   const slices = holderOf(state, AS_BYTES).snapshot();
   state[0] = 2;
   assertEquals(restoreInto(holderOf(null, AS_BYTES), slices), Uint8Array.of(1));
 });
 
-Deno.test("a program may add snapshot and restore, but not drop them", () => {
+Deno.test("a default snapshot loads after adding custom snapshot and restore, but not the other way round", () => {
   assertEquals(restoreInto(holderOf(null, AS_BYTES), holderOf([1]).snapshot()), [1]);
   const own = holderOf(Uint8Array.of(0x31), AS_BYTES).snapshot();
   assertThrows(() => restoreInto(holderOf(null), own), TypeError, "Keep snapshot and restore");
 });
 
-Deno.test("with only one of the two functions, the state must come back equal", () => {
+Deno.test("with only snapshot or only restore defined, a snapshot fails unless the state round-trips", () => {
   const restore = (bytes: Uint8Array) => new Date(JSON.parse(new TextDecoder().decode(bytes)));
   const dated = holderOf(new Date(5), { restore });
   assertEquals(restoreInto(holderOf(null, { restore }), dated.snapshot()), new Date(5));
@@ -203,7 +211,7 @@ Deno.test("with only one of the two functions, the state must come back equal", 
   }
 });
 
-Deno.test("a store and a machine refuse each other's directory, also without a snapshot", async () => {
+Deno.test("the KV store and a custom machine refuse each other's data directory, even without a snapshot", async () => {
   await using places = new Places();
   const machine = collectorOf(() => new Seat());
   {
@@ -222,7 +230,7 @@ Deno.test("a store and a machine refuse each other's directory, also without a s
   assertEquals((await kv.get("name"))?.value, "kept");
 });
 
-Deno.test("with restore alone, an undefined field may come back missing, and nothing else may change", () => {
+Deno.test("with only restore defined, a snapshot may drop undefined fields but fails on any other lossy value", () => {
   const restore = (bytes: Uint8Array) => JSON.parse(new TextDecoder().decode(bytes));
   const slices = holderOf([{ id: 1, note: undefined }], { restore }).snapshot();
   assertEquals(restoreInto(holderOf(null, { restore }), slices), [{ id: 1 }]);
@@ -232,7 +240,7 @@ Deno.test("with restore alone, an undefined field may come back missing, and not
   }
 });
 
-Deno.test("a node writes a deep snapshot once no member reads recursively", () => {
+Deno.test("a snapshot of a very deeply nested state needs cluster version 8, while a backup does not", () => {
   const machine = machineOnNode(() => JSON.parse("[".repeat(1_801) + "]".repeat(1_801)));
   machine.apply(versionEntryOf(7));
   assertThrows(() => [...machine.snapshot()], DecodeError, "cluster version 8");
@@ -246,7 +254,7 @@ function returnerOf(returned: unknown) {
   return holderOf(null, { ...AS_BYTES, snapshot: () => returned as Uint8Array });
 }
 
-Deno.test("snapshot may return its bytes in any form, but nothing else", () => {
+Deno.test("a custom snapshot function may return any array-like of bytes, and other values are rejected", () => {
   const bytes = Uint8Array.of(1, 255);
   const forms = [
     bytes.buffer,
@@ -266,12 +274,12 @@ Deno.test("snapshot may return its bytes in any form, but nothing else", () => {
   }
 });
 
-Deno.test("a promise of restore does not become the state", () => {
+Deno.test("restoring throws a TypeError if the restore function returns a promise", () => {
   const machine = holderOf(Uint8Array.of(1), { ...AS_BYTES, restore: () => Promise.resolve(1) });
   assertThrows(() => restoreInto(machine, machine.snapshot()), TypeError, "a promise");
 });
 
-Deno.test("if snapshot returns nothing, JSON stands in only for a state that comes back equal", () => {
+Deno.test("if the snapshot function returns undefined, JSON is the fallback only for a state that round-trips", () => {
   const functions = { snapshot: () => undefined as never, restore: () => ({}) };
   const machine = holderOf(new Map([["a", 1]]), functions);
   assertThrows(() => [...machine.snapshot()], DecodeError, "snapshot returned nothing");
@@ -280,7 +288,7 @@ Deno.test("if snapshot returns nothing, JSON stands in only for a state that com
   }
 });
 
-Deno.test("with restore alone, private fields are saved only through toJSON", () => {
+Deno.test("with only restore defined, a class with private instance fields needs toJSON to be snapshotted", () => {
   class Account {
     #balance = 0;
     add(amount: number): number {

@@ -9,13 +9,13 @@ import { raftkv } from "../../cli/fake_surroundings.ts";
 import { slow } from "../../support/needs.ts";
 import { accountOf, Places, SECRET } from "./releases.ts";
 
-Deno.test("versions are positive integers without a gap", () => {
+Deno.test("state machine versions must be consecutive ascending positive integers", () => {
   for (const versions of [[], [0, 1], [2, 1], [1, 3], [1.5], 2]) {
     assertThrows(() => accountOf(versions as number[]), RangeError, "such as [1, 2]");
   }
 });
 
-Deno.test("a command of an earlier version has no effect once a later one has begun", () => {
+Deno.test("a command of an older machine version is refused once a newer version has been applied", () => {
   const defined = accountOf([1, 2]);
   const machine = defined.create();
   const at = { index: 1 as LogIndex, term: 1 as Term, timeMs: 1 };
@@ -25,7 +25,7 @@ Deno.test("a command of an earlier version has no effect once a later one has be
   assertEquals([kinds, machine.state], [["applied", "applied", "refused"], 79]);
 });
 
-Deno.test("old commands keep their version after a crash, and the first new one has the next", async () => {
+Deno.test("after a crash and an upgrade, logged commands replay under their old version and new ones use the next", async () => {
   await using places = new Places();
   {
     await using group = await RaftKV.openMachine(accountOf([1]), places.alone());
@@ -45,7 +45,7 @@ Deno.test("old commands keep their version after a crash, and the first new one 
   assertEquals([await group.propose(10), await group.query()], [2, 68]);
 });
 
-Deno.test("a release without the version of the snapshot or the log does not start", async () => {
+Deno.test("openMachine throws MachineVersionError if it lacks the version used by the snapshot or log", async () => {
   await using places = new Places();
   {
     await using group = await RaftKV.openMachine(accountOf([2]), places.alone());
@@ -66,7 +66,7 @@ function removeSnapshots(places: Places): void {
 }
 
 Deno.test(
-  "[system] a version begins with the last member, and a newcomer needs no dropped one",
+  "[system] a machine version activates once all members declare it, and a joining node needs only that version",
   slow,
   async () => {
     await using places = new Places();
@@ -100,7 +100,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a new cluster without version 1 takes no command until all members have connected",
+  "[system] a new cluster whose machine lacks version 1 rejects commands until all members have connected",
   slow,
   async () => {
     await using places = new Places();

@@ -77,7 +77,7 @@ async function put(url: string, key: string): Promise<boolean> {
 }
 
 Deno.test(
-  "a member with a new URL connects to the others, though its id is the greatest",
+  "the member with the highest id rejoins after restarting at a new URL",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -90,7 +90,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a member with data moves under its old list, and a node without data is refused",
+  "a new advertised URL that contradicts --cluster is accepted for a node with data, refused if empty",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -110,7 +110,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a majority with new URLs finds the member that stayed, and each other through it",
+  "two of three members restart at new URLs and reconnect through the member that did not move",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -124,17 +124,21 @@ Deno.test(
   },
 );
 
-Deno.test("members that all have new URLs find each other by a corrected list", heavy, async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await begin(site);
-  await site.stop(...IDS);
-  const cluster = IDS.map((id) => `${id}=${newUrl(site, id)}`).join();
-  for (const id of IDS) await site.startMember(id, { ...listenAt(newUrl(site, id)), cluster });
-  await settled(site, { moved: IDS });
-});
+Deno.test(
+  "members that all restart at new URLs reconnect through an updated --cluster list",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
+    await site.stop(...IDS);
+    const cluster = IDS.map((id) => `${id}=${newUrl(site, id)}`).join();
+    for (const id of IDS) await site.startMember(id, { ...listenAt(newUrl(site, id)), cluster });
+    await settled(site, { moved: IDS });
+  },
+);
 
 Deno.test(
-  "members that all have new URLs find each other by the URL of one of them",
+  "members that all restart at new URLs reconnect through --join with the URL of one member",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -150,7 +154,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a copy of a node that starts under another URL ends while the original runs",
+  "a copy of a node's directory started at another URL fails with RunsTwiceError while the original runs",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -166,19 +170,23 @@ Deno.test(
   },
 );
 
-Deno.test("an outdated list does not undo a later change of an operator", heavy, async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await begin(site);
-  await site.stop("n3");
-  const url = newUrl(site, "n3");
-  await site.startAt("n3", moveTo(url));
-  await settled(site, { moved: ["n3"] });
-  await site.stop("n3");
-  // Its unit has the old list still; only where it listens was changed.
-  await site.startMember("n3", listenAt(url));
-  await settled(site, { moved: ["n3"] });
-  assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
-});
+Deno.test(
+  "restarting with an outdated --cluster list does not revert a member's changed URL",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
+    await site.stop("n3");
+    const url = newUrl(site, "n3");
+    await site.startAt("n3", moveTo(url));
+    await settled(site, { moved: ["n3"] });
+    await site.stop("n3");
+    // Its unit has the old list still; only where it listens was changed.
+    await site.startMember("n3", listenAt(url));
+    await settled(site, { moved: ["n3"] });
+    assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
+  },
+);
 
 function replicaOfN1(members: readonly Member[], leaderId: string) {
   return {
@@ -190,7 +198,7 @@ function replicaOfN1(members: readonly Member[], leaderId: string) {
   };
 }
 
-Deno.test("a move that meets no leader, or has taken effect already, is no error", async () => {
+Deno.test("AdvertisedUrlUpdater retries on no_leader and nothing_to_change, and reports already_member", async () => {
   const failures = ["no_leader", "nothing_to_change", "already_member"] as const;
   const reported = Promise.withResolvers<unknown>();
   const stop = new AbortController();
@@ -210,21 +218,25 @@ Deno.test("a move that meets no leader, or has taken effect already, is no error
   stop.abort();
 });
 
-Deno.test("three members rotate their addresses under a corrected list", heavy, async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await begin(site);
-  await site.stop(...IDS);
-  const places = [site.url("n2"), site.url("n3"), site.url("n1")];
-  const cluster = IDS.map((id, at) => `${id}=${places[at]}`).join();
-  await Promise.all(
-    IDS.map((id, at) => site.startMember(id, { ...listenAt(places[at]!), cluster })),
-  );
-  await settledAt(places);
-  assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
-});
+Deno.test(
+  "three members can rotate their addresses with an updated --cluster list",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
+    await site.stop(...IDS);
+    const places = [site.url("n2"), site.url("n3"), site.url("n1")];
+    const cluster = IDS.map((id, at) => `${id}=${places[at]}`).join();
+    await Promise.all(
+      IDS.map((id, at) => site.startMember(id, { ...listenAt(places[at]!), cluster })),
+    );
+    await settledAt(places);
+    assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
+  },
+);
 
 Deno.test(
-  "a member takes the address of one that is down, which returns at a third",
+  "a member can take a stopped member's address, and the stopped member rejoins at a new address",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -262,12 +274,12 @@ async function contestedMoves({ isOwn }: { readonly isOwn: boolean }): Promise<r
   return requests;
 }
 
-Deno.test("a member displaces another only from a URL that leads to itself, and only once", async () => {
+Deno.test("AdvertisedUrlUpdater takes over another member's URL only if that URL reaches this node, and only once", async () => {
   assertEquals(await contestedMoves({ isOwn: false }), ["n1 null", "n1 null"]);
   assertEquals(await contestedMoves({ isOwn: true }), ["n1,n2 1", "n1 null"]);
 });
 
-Deno.test("a move holds only for the configuration that the member has seen", async () => {
+Deno.test("AdvertisedUrlUpdater makes its URL change conditional on the configuration index it has seen", async () => {
   const replica = replicaOfN1(IDS.map((id) => ({ id: id as NodeId, url: `http://${id}` })), "n3");
   const expected = Promise.withResolvers<LogIndex | null>();
   new AdvertisedUrlUpdater({
@@ -283,7 +295,7 @@ Deno.test("a move holds only for the configuration that the member has seen", as
   assertEquals(await expected.promise, 7);
 });
 
-Deno.test("a founder moves only once its log has the members", async () => {
+Deno.test("AdvertisedUrlUpdater requests no URL change until the initial configuration is in the log", async () => {
   const members = IDS.map((id) => ({ id: id as NodeId, url: `http://${id}` }));
   const replica = { ...replicaOfN1(members, "n3"), configurationIndex: 0 as LogIndex };
   const first = Promise.withResolvers<LogIndex | null>();

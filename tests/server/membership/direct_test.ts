@@ -31,7 +31,7 @@ Deno.test("nodes and commands use TLS for an https URL", async () => {
   assertEquals(bytes, [TLS_HANDSHAKE, TLS_HANDSHAKE, TLS_HANDSHAKE]);
 });
 
-Deno.test("a request for the members follows a redirect of a plain server", async () => {
+Deno.test("askMembers follows a 307 redirect over plain HTTP and resends its body", async () => {
   const error = { code: "no_leader", message: "", retryable: true, outcome: "not_applied" };
   const bodies: string[] = [];
   await using server = Deno.serve(

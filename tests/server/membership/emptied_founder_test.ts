@@ -39,7 +39,7 @@ async function grow(site: InProcessCluster): Promise<void> {
 
 for (const store of ["new", "recovered"]) {
   Deno.test(
-    `the emptied founder of a ${store} store heals through the peers that dial it`,
+    `the wiped first node of a ${store} cluster rejoins under a new id with --heal on when its peers dial it`,
     heavy,
     async () => {
       await using site = new InProcessCluster(withTls());
@@ -64,7 +64,7 @@ for (const store of ["new", "recovered"]) {
 }
 
 Deno.test(
-  "an emptied founder yields once its old peers have a quorum, and keeps its files",
+  "a wiped first node that began a new store shuts down once its old peers have a quorum, keeping its data",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls());
@@ -121,27 +121,35 @@ async function assertServes(site: InProcessCluster, key: string): Promise<void> 
 }
 
 // These follow "Two stores" in docs/troubleshooting.md.
-Deno.test("an operator keeps the store of a founder that has yielded", heavy, async () => {
-  await using site = new InProcessCluster(withTls());
-  await growByAccident(site);
-  for (const id of ["n2", "n3"]) await moveAside(site, id);
-  await assertRejects(() => startFounder(site, "on"), NotAMemberError);
-  await recoverAlone(site, "n1");
-  await startJoiners(site, ["n2", "n3"]);
-  await assertServes(site, "old");
-});
+Deno.test(
+  "after two stores were created by accident, recover on the first node keeps the original store",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(withTls());
+    await growByAccident(site);
+    for (const id of ["n2", "n3"]) await moveAside(site, id);
+    await assertRejects(() => startFounder(site, "on"), NotAMemberError);
+    await recoverAlone(site, "n1");
+    await startJoiners(site, ["n2", "n3"]);
+    await assertServes(site, "old");
+  },
+);
 
-Deno.test("an operator keeps the store to which a founder has yielded", heavy, async () => {
-  await using site = new InProcessCluster(withTls());
-  await growByAccident(site);
-  await moveAside(site, "n1");
-  await site.startAt("n1", {
-    join: site.url("n2"),
-    replaces: "n1",
-    advertise: site.url("n1"),
-  });
-  await until("its former self to leave", async () => {
-    return (await clientOf(site, "n2").members()).members.every(({ id }) => id !== "n1");
-  });
-  await assertServes(site, "new");
-});
+Deno.test(
+  "after two stores were created by accident, --replaces for the first node keeps the newer store",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(withTls());
+    await growByAccident(site);
+    await moveAside(site, "n1");
+    await site.startAt("n1", {
+      join: site.url("n2"),
+      replaces: "n1",
+      advertise: site.url("n1"),
+    });
+    await until("its former self to leave", async () => {
+      return (await clientOf(site, "n2").members()).members.every(({ id }) => id !== "n1");
+    });
+    await assertServes(site, "new");
+  },
+);

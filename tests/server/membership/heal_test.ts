@@ -41,35 +41,39 @@ function waiting(site: InProcessCluster, text: string): Promise<unknown> {
   );
 }
 
-Deno.test("a member heals each time under a new id, and answers to its name", heavy, async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  const seen = ["n2"];
-  for (const _loss of [1, 2]) {
-    await site.wipe("n2");
+Deno.test(
+  "with --heal on, a wiped member rejoins under a new id each time and is still addressable by its name",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    const seen = ["n2"];
+    for (const _loss of [1, 2]) {
+      await site.wipe("n2");
+      await site.startMember("n2");
+      const [, id = ""] = await settled(site, "n2");
+      assertMatch(id, /^n2\.[\da-f]{8}$/);
+      assertEquals(seen.includes(id), false);
+      seen.push(id);
+    }
+    await site.stop("n2");
     await site.startMember("n2");
-    const [, id = ""] = await settled(site, "n2");
-    assertMatch(id, /^n2\.[\da-f]{8}$/);
-    assertEquals(seen.includes(id), false);
-    seen.push(id);
-  }
-  await site.stop("n2");
-  await site.startMember("n2");
-  assertEquals(await settled(site, "n2"), ["n1", seen[2], "n3"]);
-  assertEquals(await keysAt(site, "n2"), ["old"]);
-  const client = clientOf(site, "n1");
-  assertEquals((await until("a transfer", () => client.moveLeader("n2"))).id, seen[2]);
-  await assertRejects(
-    () => client.changeMembers({ heal: { url: site.url("n2") } }),
-    KvError,
-    "The leader still hears n2",
-  );
-  await until("a removal", () => client.changeMembers({ remove: ["n2"] }));
-  await untilEnded(site, "n2", "It was removed");
-});
+    assertEquals(await settled(site, "n2"), ["n1", seen[2], "n3"]);
+    assertEquals(await keysAt(site, "n2"), ["old"]);
+    const client = clientOf(site, "n1");
+    assertEquals((await until("a transfer", () => client.moveLeader("n2"))).id, seen[2]);
+    await assertRejects(
+      () => client.changeMembers({ heal: { url: site.url("n2") } }),
+      KvError,
+      "The leader still hears n2",
+    );
+    await until("a removal", () => client.changeMembers({ remove: ["n2"] }));
+    await untilEnded(site, "n2", "It was removed");
+  },
+);
 
 Deno.test(
-  "[system] an empty node with another secret waits, and names the secret",
+  "[system] a wiped node with the wrong secret waits to join and reports that it needs the cluster secret",
   slow,
   async () => {
     await using site = new InProcessCluster(withTls(HEAL));
@@ -85,7 +89,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the old volume of a healed member is refused, and the new one serves on",
+  "[system] after a member rejoined with --heal, its old data directory is refused and the new one still works",
   slow,
   async () => {
     await using site = new InProcessCluster(withTls(HEAL));
@@ -103,7 +107,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] an empty majority founds no store, names recover, and joins the recovered member",
+  "[system] a wiped majority starts no new store, suggests recover, and joins the surviving member once recovered",
   slow,
   async () => {
     await using site = new InProcessCluster(withTls(HEAL));
@@ -132,35 +136,43 @@ Deno.test(
   },
 );
 
-Deno.test("[system] a healed member stops empty nodes that do not heal", slow, async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  await site.wipe("n1");
-  await site.startMember("n1");
-  await settled(site, "n1");
-  await site.wipe("n2", "n3");
-  const patient = electionTimeout(20_000, 25_000);
-  for (const id of ["n2", "n3"]) await site.startMember(id, { ...patient, heal: "off" });
-  for (const id of ["n2", "n3"]) await untilEnded(site, id, "has the cluster's data");
-});
+Deno.test(
+  "[system] wiped nodes with --heal off shut down when a member that rejoined earlier has the cluster's data",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    await site.wipe("n1");
+    await site.startMember("n1");
+    await settled(site, "n1");
+    await site.wipe("n2", "n3");
+    const patient = electionTimeout(20_000, 25_000);
+    for (const id of ["n2", "n3"]) await site.startMember(id, { ...patient, heal: "off" });
+    for (const id of ["n2", "n3"]) await untilEnded(site, id, "has the cluster's data");
+  },
+);
 
-Deno.test("[system] a member that has joined heals, too", slow, async () => {
-  await using site = new InProcessCluster(withTls());
-  await site.startAt("n1", { advertise: site.url("n1") });
-  const join = (id: string) =>
-    site.startAt(id, {
-      join: site.url("n1"),
-      advertise: site.url(id),
-      ...HEAL,
-    });
-  for (const id of ["n2", "n3"]) await join(id);
-  const before = await settled(site, "n1");
-  await site.wipe("n3");
-  await join("n3");
-  const after = await settled(site, "n3");
-  assertNotEquals(after, before);
-  assertEquals(after.map((id) => id.split(".")[0]), before);
-});
+Deno.test(
+  "[system] a member added with --join also rejoins with --heal on after a wipe",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls());
+    await site.startAt("n1", { advertise: site.url("n1") });
+    const join = (id: string) =>
+      site.startAt(id, {
+        join: site.url("n1"),
+        advertise: site.url(id),
+        ...HEAL,
+      });
+    for (const id of ["n2", "n3"]) await join(id);
+    const before = await settled(site, "n1");
+    await site.wipe("n3");
+    await join("n3");
+    const after = await settled(site, "n3");
+    assertNotEquals(after, before);
+    assertEquals(after.map((id) => id.split(".")[0]), before);
+  },
+);
 
 /** Gives n1 its configuration from a snapshot and n2 the leadership. Returns each member's index. */
 async function indexesAfterRestart(site: InProcessCluster): Promise<number[]> {
@@ -174,7 +186,7 @@ async function indexesAfterRestart(site: InProcessCluster): Promise<number[]> {
 
 // [M-12]
 Deno.test(
-  "all members name one index of the membership after a snapshot and a restart",
+  "all members report the same configuration index after a snapshot and a restart",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls(HEAL));
@@ -191,7 +203,7 @@ Deno.test(
 
 // [M-12]
 Deno.test(
-  "[system] a member heals through a restarted follower of a cluster that is held at version 4",
+  "[system] at cluster version 4, a wiped member rejoins through a follower whose configuration index differs",
   slow,
   async () => {
     await using site = new InProcessCluster(withTls({ ...HEAL, "cluster-version-max": "4" }));

@@ -6,7 +6,7 @@ import { joinCluster } from "../../../server/membership/join.ts";
 import type { NodeEvent } from "../../../server/monitor/node_events.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
-Deno.test("a node joins only when it can connect to all members", async () => {
+Deno.test("joinCluster waits and warns while a member advertises an undialable URL such as 0.0.0.0", async () => {
   const own = "http://127.0.0.1:8004";
   let known: MemberJson[] = [{ id: "n1", url: "http://0.0.0.0:8001", role: "voter" }];
   const state = { clusterId: "c1", leaderId: "n1", index: 1, joint: false, committed: true };

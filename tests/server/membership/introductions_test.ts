@@ -156,7 +156,7 @@ function shownBy(id: string, members: string, at: readonly [number, number]): Pr
 const AWAY = [entry([1, 1], "n1 n2 n3"), entry([2, 2]), entry([3, 2])];
 
 // [L-2]
-Deno.test("a node admits a member whose log is more up to date, however long that is", () => {
+Deno.test("a node admits an unknown peer only if the peer's log is more up to date, by term and then index", () => {
   const cases = [
     [[4, 2], true],
     [[2, 3], true],
@@ -172,7 +172,7 @@ Deno.test("a node admits a member whose log is more up to date, however long tha
 });
 
 // [L-2]
-Deno.test("the configuration must name both nodes with their directories, and be of the same store", () => {
+Deno.test("admitting a peer needs a configuration that lists both nodes with matching data directory ids", () => {
   const cases = {
     "n3 n4 n5": true,
     "n1 n3? n4?": true,
@@ -191,14 +191,14 @@ Deno.test("the configuration must name both nodes with their directories, and be
 });
 
 // [L-2]
-Deno.test("the link to an admitted peer takes only the directory that it has shown", () => {
+Deno.test("the link to an admitted peer is pinned to the data directory id in its introduction", () => {
   using node = new Started("n3", AWAY);
   node.admits(shownBy("n4", "n1 n3 n4?", [9, 3]));
   assertEquals(node.peers().at(-1)?.incarnation, directoryOf("n4"));
 });
 
 // [L-2]
-Deno.test("a new member admits others before its log names it, and nobody admits it by that log", () => {
+Deno.test("a new member not yet in its own log admits other peers and advertises log position 0", () => {
   for (const log of [[], [entry([1, 1], "n1 n2 n3"), entry([2, 5])]]) {
     using node = new Started("n5", log);
     assertEquals(node.shown.position, position([0, 0]));
@@ -207,7 +207,7 @@ Deno.test("a new member admits others before its log names it, and nobody admits
 });
 
 // [L-2] [M-7]
-Deno.test("a removed member is admitted by a node that has not heard of it, and by none that has its removal", () => {
+Deno.test("a removed member is admitted only by nodes whose log or snapshot lacks the removal", () => {
   const log = [...AWAY, entry([4, 3], "n1 n3 n4"), entry([5, 3], "n1 n3"), entry([6, 3])];
   using away = new Started("n3", AWAY);
   using current = new Started("n3", log.slice(0, 4));
@@ -222,7 +222,7 @@ Deno.test("a removed member is admitted by a node that has not heard of it, and 
 });
 
 // [L-2]
-Deno.test("a node drops an admitted peer when its log has passed that configuration without the peer", () => {
+Deno.test("a node drops an admitted peer once the configuration entry that listed the peer is overwritten", () => {
   using node = new Started("n3", AWAY);
   const peers = () => (node.introductions.nextRound(), node.peers().map(({ id }) => `${id}`));
   node.admits(shownBy("n4", "n1 n2 n3 n4", [9, 3]));
@@ -237,7 +237,7 @@ Deno.test("a node drops an admitted peer when its log has passed that configurat
 });
 
 // [L-2]
-Deno.test("a node that has lost what may be a later configuration counts its log only up to there", () => {
+Deno.test("when admitting peers, a node counts its log only up to a lost entry that may be a newer configuration", () => {
   const lost = (at: readonly [number, number]): StoredEntry => ({ kind: "lost", ...position(at) });
   const member = shownBy("n4", "n1 n3 n4", [2, 2]);
   using after = new Started("n3", [AWAY[0]!, lost([2, 2]), AWAY[2]!]);
@@ -246,7 +246,7 @@ Deno.test("a node that has lost what may be a later configuration counts its log
   assertEquals([after, before, stateless].map((node) => node.admits(member)), [true, false, true]);
 });
 
-Deno.test("a node keeps a limited number of admitted peers and of URLs", () => {
+Deno.test("a node caps the number of admitted peers and of URLs learned from introductions", () => {
   using node = new Started("n3", AWAY);
   for (let count = 0; count < 200; count++) {
     const memberUrls = [urlOf(`heard${count}`)];
@@ -257,7 +257,7 @@ Deno.test("a node keeps a limited number of admitted peers and of URLs", () => {
 });
 
 // [L-1]
-Deno.test("a node with a leader introduces itself to unlinked peers, and one without wherever it can", () => {
+Deno.test("a node introduces itself to all known URLs while leaderless, and otherwise only to disconnected peers", () => {
   using node = new Started("n3", AWAY);
   const round = () => [...node.introductions.nextRound()].sort();
   const moved = {

@@ -30,7 +30,7 @@ Deno.test("a node joins with one URL, gets an id, catches up, votes and serves",
   await until("it to say that it votes", () => site.events.some(({ kind }) => kind === "votes"));
 });
 
-Deno.test("a restarted node is the same member, whatever URLs it has", async () => {
+Deno.test("a restarted node keeps its identity without --join or with a dead --join URL", async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const second = await site.startAt("b", { join: first.url });
@@ -46,7 +46,7 @@ Deno.test("a restarted node is the same member, whatever URLs it has", async () 
   assertEquals((await members(first)).members.length, 2);
 });
 
-Deno.test("a node that was stopped while it joined takes over its membership", async () => {
+Deno.test("a node interrupted while joining takes the member slot already registered for its URL", async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const { members: [own] } = await members(first);
@@ -64,7 +64,7 @@ Deno.test("a node that was stopped while it joined takes over its membership", a
   assertEquals(after.map((member) => member.url).sort(), [own!.url, url].sort());
 });
 
-Deno.test("a node that waits to join refuses etcd's gateway in etcd's form", async () => {
+Deno.test("a node waiting to join responds to etcd gateway requests with 503 and etcd's no leader error", async () => {
   await using site = new InProcessCluster(JOINING);
   const stop = new AbortController();
   const starting = site.startAt("b", { join: site.url("vacant") }, { signal: stop.signal });
@@ -76,7 +76,7 @@ Deno.test("a node that waits to join refuses etcd's gateway in etcd's form", asy
   assertEquals([response.status, code, message], [503, 14, "etcdserver: no leader"]);
 });
 
-Deno.test("a URL belongs to one member only", async () => {
+Deno.test("joining or adding a member with an existing member's URL is refused", async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const second = await site.startAt("b", { join: first.url });
@@ -103,7 +103,7 @@ Deno.test("two nodes that join at once both become members, under two ids", asyn
   assertEquals(new Set([first, b, c].map(({ nodeId }) => nodeId)).size, 3);
 });
 
-Deno.test("a removed member ends and reports it, leader or follower", async () => {
+Deno.test("a removed leader or follower shuts down with NotAMemberError, and the last voter cannot be removed", async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const second = await site.startAt("b", { join: first.url });
@@ -121,7 +121,7 @@ Deno.test("a removed member ends and reports it, leader or follower", async () =
   assertEquals(error?.code, "no_voter_left");
 });
 
-Deno.test("a member that was removed while it was stopped learns of it, and causes no election", async () => {
+Deno.test("a member removed while stopped shuts down on restart and causes no election", async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const second = await site.startAt("b", { join: first.url });
@@ -137,7 +137,7 @@ Deno.test("a member that was removed while it was stopped learns of it, and caus
 });
 
 Deno.test(
-  "a node that lost its directory does not return under the old id, but as a new node",
+  "a node that lost its directory must rejoin with --replaces and gets a new id",
   heavy,
   async () => {
     await using site = new InProcessCluster(JOINING);
@@ -166,7 +166,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a member that was stopped while all others were replaced returns with one URL",
+  "a member that was stopped while all others were replaced catches up given one --join URL",
   heavy,
   async () => {
     await using site = new InProcessCluster(JOINING);
@@ -187,7 +187,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a first member that lost its directory ends and does not vote again",
+  "an initial member restarted with an empty directory shuts down with NotAMemberError",
   heavy,
   async () => {
     await using site = new InProcessCluster(JOINING);
@@ -213,7 +213,7 @@ Deno.test("a node with data stays in its cluster, whatever --join says", async (
   assertEquals((await members(other)).members.length, 1);
 });
 
-Deno.test("a node with another secret gets no connection until it has the right one", async () => {
+Deno.test("a joining node with the wrong secret is refused, and becomes a voter once restarted with the right one", async () => {
   await using site = new InProcessCluster(JOINING);
   const right = { "secret-file": site.files.write("right", SECRET) };
   const wrong = { "secret-file": site.files.write("wrong", `not ${SECRET}`) };
@@ -230,7 +230,7 @@ Deno.test("a node with another secret gets no connection until it has the right 
   await inRole(first, friend, "voter");
 });
 
-Deno.test("a node retries while no URL leads to a member", async () => {
+Deno.test("a joining node keeps waiting and reports the problem while no --join URL reaches a member", async () => {
   await using site = new InProcessCluster(JOINING);
   const server = Deno.serve(
     { port: 0, hostname: "127.0.0.1", onListen: () => {} },
@@ -286,7 +286,7 @@ Deno.test("a single node that restarts at another address updates its URL", asyn
   });
 });
 
-Deno.test("the leadership moves to a member and back, through whichever node is asked", async () => {
+Deno.test("POST /cluster/leader transfers leadership through either node and rejects an unknown member", async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const second = await site.startAt("b", { join: first.url });
@@ -302,7 +302,7 @@ Deno.test("the leadership moves to a member and back, through whichever node is 
   assertEquals((await move(second, { member: "n9" })).error.code, "member_not_found");
 });
 
-Deno.test("the successor of a learner is a learner, and that of a candidate votes", async () => {
+Deno.test("a node that replaces a learner stays a learner, and one that replaces a pending voter becomes a voter", async () => {
   for (const role of ["learner", "voter"] as const) {
     await using site = new InProcessCluster(JOINING);
     const first = await site.startAt("a");

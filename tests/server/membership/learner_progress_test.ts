@@ -33,21 +33,21 @@ function reportsOf(configurations: readonly typeof STRANGER[]): string[] {
   return kinds;
 }
 
-Deno.test("a new member reports its vote once, even if it never saw itself as a learner", () => {
+Deno.test("a new member emits the votes event once on becoming a voter, even if it never saw itself as a learner", () => {
   assertEquals(reportsOf([STRANGER, LEARNER, VOTER, VOTER]), ["votes"]);
   assertEquals(reportsOf([STRANGER, VOTER, VOTER]), ["votes"]);
   assertEquals(reportsOf([VOTER, VOTER]), []);
 });
 
 // The operator may stop another member after this report.
-Deno.test("a new member reports its vote only once the old voters are no longer needed", () => {
+Deno.test("a new member emits the votes event only after the joint configuration ends", () => {
   assertEquals(reportsOf([LEARNER, JOINT]), []);
   assertEquals(reportsOf([LEARNER, JOINT, VOTER]), ["votes"]);
   assertEquals(reportsOf([JOINT, VOTER]), ["votes"]);
   assertEquals(reportsOf([VOTER, { ...VOTER, votersOutgoing: [N1, N2, N3] }, VOTER]), []);
 });
 
-Deno.test("a member that waits under writes reports each percentage once", async () => {
+Deno.test("a learner emits catching_up once per percentage, even if its progress fluctuates", async () => {
   const clock = new ManualClock();
   const ended = new AbortController();
   const kinds: string[] = [];

@@ -27,7 +27,7 @@ async function has(url: string, key: string): Promise<boolean> {
   return response.ok;
 }
 
-Deno.test("a mistake in a node's first list is undone by a corrected list", async () => {
+Deno.test("a node first started with a missing or mistyped --cluster list joins once the list is corrected", async () => {
   for (const slip of ["none", "typo"]) {
     await using site = new InProcessCluster(OPTIONS);
     const cluster = site.list().replace(site.url("n2"), site.url("vacant"));
@@ -48,7 +48,7 @@ Deno.test("a mistake in a node's first list is undone by a corrected list", asyn
 });
 
 Deno.test(
-  "a node with data of another cluster than its list says which, and keeps the data",
+  "a node with data of a different cluster than --cluster fails to start, names both, and keeps its data",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -77,7 +77,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a node with data of another cluster ends also if those of its list return after it",
+  "a node with data of a different cluster shuts down even if the listed members start after it",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -96,16 +96,20 @@ Deno.test(
   },
 );
 
-Deno.test("a member with an outdated list stays in its cluster", heavy, async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  const first = await site.startMember("n1");
-  await site.startMember("n2");
-  const third = await site.startMember("n3");
-  await until("a write to be committed", () => put(first.url, "a"));
-  await until("the third to have it", () => has(third.url, "a"));
-  await third.close();
-  const outdated = site.list().replace(site.url("n2"), site.url("vacant"));
-  await site.startMember("n3", { cluster: outdated });
-  assertEquals(await put(first.url, "b"), true);
-  await until("it to follow", () => has(site.url("n3"), "b"));
-});
+Deno.test(
+  "a member restarted with an outdated --cluster list stays in its cluster",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    const first = await site.startMember("n1");
+    await site.startMember("n2");
+    const third = await site.startMember("n3");
+    await until("a write to be committed", () => put(first.url, "a"));
+    await until("the third to have it", () => has(third.url, "a"));
+    await third.close();
+    const outdated = site.list().replace(site.url("n2"), site.url("vacant"));
+    await site.startMember("n3", { cluster: outdated });
+    assertEquals(await put(first.url, "b"), true);
+    await until("it to follow", () => has(site.url("n3"), "b"));
+  },
+);

@@ -24,7 +24,7 @@ import {
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
-  "empty nodes found no store while a member with data answers, nor after it has stopped",
+  "wiped nodes refuse to start a new store once they have seen a member with data, even after it stops",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls());
@@ -54,7 +54,7 @@ Deno.test(
 // n2 dials n3 and is dialed by n1, so that both sides of the handshake learn of the loss.
 for (const [chosen, key] of [["n2", "old"], ["n3", "new"]] as const) {
   Deno.test(
-    `a second store ends when the data return, and the operator keeps the ${key} one`,
+    `a store started by wiped nodes shuts down when a member with data returns; recover keeps the ${key} store`,
     heavy,
     async () => {
       await using site = new InProcessCluster(withTls());
@@ -87,7 +87,7 @@ for (const [chosen, key] of [["n2", "old"], ["n3", "new"]] as const) {
 }
 
 Deno.test(
-  "a restored cluster serves on beside an old member, and is protected in its turn",
+  "a cluster restored from backup rejects an old member, and still detects a later wipe of its majority",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls());
@@ -112,7 +112,7 @@ Deno.test(
 );
 
 Deno.test(
-  "neither a node without the secret nor a removed member stops a store",
+  "a node with old data cannot shut down a newer store if it has the wrong secret or was removed",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls());
@@ -134,7 +134,7 @@ Deno.test(
 );
 
 Deno.test(
-  "two nodes found a cluster while the port of the third is silent, and it comes late",
+  "two nodes bootstrap a cluster while the third's port does not respond, and the third joins later",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls());

@@ -73,7 +73,7 @@ async function replaceUnseen(site: InProcessCluster, prefix: string): Promise<vo
 
 // [L-1] [L-2]
 Deno.test(
-  "a member serves with a new one that it has never heard of, whichever id is smaller",
+  "a member forms a quorum with a node that was added while it was down, whichever id is smaller",
   heavy,
   async () => {
     await Promise.all(["a", "z"].map(async (prefix) => {
@@ -88,7 +88,7 @@ Deno.test(
 
 // [L-1] [L-2]
 Deno.test(
-  "a member serves with the successor at an old member's URL, after a snapshot and restarts",
+  "a member that was down forms a quorum with a replacement at an old URL, after snapshots and restarts",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -112,7 +112,7 @@ Deno.test(
 
 // [L-1] [L-2]
 Deno.test(
-  "a member that has moved, and knows no running one, needs only the URL of a new one",
+  "a member at a new URL that knows no running member reconnects with --join to a newer member",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);
@@ -130,20 +130,24 @@ Deno.test(
 );
 
 // [L-1]
-Deno.test("a member serves with one that has moved while it was away", heavy, async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await found(site, IDS);
-  await site.stop("n1", "n3");
-  await move(site, "n3");
-  await untilVoters(site, "n3", IDS);
-  await site.stop("n2");
-  await start(site, "n1");
-  await untilServing(site, "n1", "n3");
-});
+Deno.test(
+  "a member forms a quorum with a peer whose URL changed while it was down",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await found(site, IDS);
+    await site.stop("n1", "n3");
+    await move(site, "n3");
+    await untilVoters(site, "n3", IDS);
+    await site.stop("n2");
+    await start(site, "n1");
+    await untilServing(site, "n1", "n3");
+  },
+);
 
 // [L-1]
 Deno.test(
-  "two members that have moved find each other through a third that cannot lead",
+  "two members at new URLs find each other through a third member whose log is too old to lead",
   heavy,
   async () => {
     await using site = new InProcessCluster(OPTIONS);

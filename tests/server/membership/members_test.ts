@@ -15,7 +15,7 @@ async function post(body: unknown, query = "") {
   return { ...app, answer: await app.request(`/cluster/members${query}`, init) };
 }
 
-Deno.test("the members are listed with their roles, and with where their configuration stands", async () => {
+Deno.test("GET /cluster/members lists the roles and the configuration's index, joint and committed flags", async () => {
   const { service, request } = appUnderTest();
   const members = ["n1", "n2", "n3", "n4"].map((name) => ({
     id: id(name),
@@ -56,7 +56,7 @@ Deno.test("the members are listed with their roles, and with where their configu
   ]);
 });
 
-Deno.test("one body changes any number of members, and new ones get ids of their own", async () => {
+Deno.test("POST /cluster/members combines several changes and generates distinct ids for new members", async () => {
   const { answer, service } = await post({
     add: [{ url: "http://n4.test:8001/" }, { url: "http://n5.test:8001", voter: false }],
     replace: [{ id: "n2", url: "http://n2.test:8001" }],
@@ -87,63 +87,67 @@ Deno.test("one body changes any number of members, and new ones get ids of their
   } as unknown);
 });
 
-Deno.test("a body that is none changes nothing", heavy, async () => {
-  const url = "http://n4.test:8001";
-  const wrong: readonly unknown[] = [
-    [],
-    "null",
-    { added: [] },
-    { add: {} },
-    { add: [url] },
-    { add: [{ url, id: "n4" }] },
-    { add: [{}] },
-    { add: [{ url: 8001 }] },
-    { add: [{ url: "n4.test:8001" }] },
-    { add: [{ url: `${url}/path` }] },
-    { add: [{ url: "http://n4.test:0" }] },
-    { add: [{ url: "http://0.0.0.0:8001" }] },
-    { add: [{ url: "http://0:8001" }] },
-    { replace: [{ id: "n2", url: "http://[::]:8001" }] },
-    { move: [{ id: "n2", url: "https://[::ffff:0.0.0.0]:8001" }] },
-    { add: [{ url: `http://${"n".repeat(600)}.test` }] },
-    { add: [{ url, voter: "yes" }] },
-    { add: [{ url, replaces: "n2" }] },
-    { replace: [{ url }] },
-    { replace: [{ id: "n2" }] },
-    { replace: [{ id: "n 2", url }] },
-    { replace: [{ id: "n2", url, voter: true }] },
-    { remove: "n3" },
-    { remove: [3] },
-    { remove: [""] },
-    { remove: ["n3", "n3"] },
-    { remove: ["n3"], promote: ["n3"] },
-    { remove: ["n2"], replace: [{ id: "n2", url }] },
-    { promote: ["n".repeat(65)] },
-    { move: [{ id: "n2" }] },
-    { move: [{ id: "n2", url }, { id: "n2", url: "http://n5.test" }] },
-    { remove: ["n3"], expectedIndex: -1 },
-    { remove: ["n3"], expectedIndex: 1.5 },
-    { remove: ["n3"], expectedIndex: null },
-    { remove: Array.from({ length: 65 }, (_, at) => `x${at}`) },
-  ];
-  for (const body of wrong) {
-    const { answer, service } = await post(body);
-    await assertFailure(answer, 400, "invalid_body");
-    assertEquals(service.orders, [], JSON.stringify(body));
-  }
-  for (const text of ["", "{", "{remove:[]}"]) {
-    const { answer, service } = await post(text);
-    await assertFailure(answer, 400, "invalid_json");
-    assertEquals(service.orders, []);
-  }
-  const query = await post({ remove: ["n3"] }, "?force=true");
-  await assertFailure(query.answer, 400, "invalid_argument");
-  const large = await post(`{"remove":["${"n".repeat(1_600_000)}"]}`);
-  await assertFailure(large.answer, 413, "body_too_large");
-  assertEquals([...query.service.orders, ...large.service.orders], []);
-});
+Deno.test(
+  "POST /cluster/members rejects a malformed or oversized request and changes nothing",
+  heavy,
+  async () => {
+    const url = "http://n4.test:8001";
+    const wrong: readonly unknown[] = [
+      [],
+      "null",
+      { added: [] },
+      { add: {} },
+      { add: [url] },
+      { add: [{ url, id: "n4" }] },
+      { add: [{}] },
+      { add: [{ url: 8001 }] },
+      { add: [{ url: "n4.test:8001" }] },
+      { add: [{ url: `${url}/path` }] },
+      { add: [{ url: "http://n4.test:0" }] },
+      { add: [{ url: "http://0.0.0.0:8001" }] },
+      { add: [{ url: "http://0:8001" }] },
+      { replace: [{ id: "n2", url: "http://[::]:8001" }] },
+      { move: [{ id: "n2", url: "https://[::ffff:0.0.0.0]:8001" }] },
+      { add: [{ url: `http://${"n".repeat(600)}.test` }] },
+      { add: [{ url, voter: "yes" }] },
+      { add: [{ url, replaces: "n2" }] },
+      { replace: [{ url }] },
+      { replace: [{ id: "n2" }] },
+      { replace: [{ id: "n 2", url }] },
+      { replace: [{ id: "n2", url, voter: true }] },
+      { remove: "n3" },
+      { remove: [3] },
+      { remove: [""] },
+      { remove: ["n3", "n3"] },
+      { remove: ["n3"], promote: ["n3"] },
+      { remove: ["n2"], replace: [{ id: "n2", url }] },
+      { promote: ["n".repeat(65)] },
+      { move: [{ id: "n2" }] },
+      { move: [{ id: "n2", url }, { id: "n2", url: "http://n5.test" }] },
+      { remove: ["n3"], expectedIndex: -1 },
+      { remove: ["n3"], expectedIndex: 1.5 },
+      { remove: ["n3"], expectedIndex: null },
+      { remove: Array.from({ length: 65 }, (_, at) => `x${at}`) },
+    ];
+    for (const body of wrong) {
+      const { answer, service } = await post(body);
+      await assertFailure(answer, 400, "invalid_body");
+      assertEquals(service.orders, [], JSON.stringify(body));
+    }
+    for (const text of ["", "{", "{remove:[]}"]) {
+      const { answer, service } = await post(text);
+      await assertFailure(answer, 400, "invalid_json");
+      assertEquals(service.orders, []);
+    }
+    const query = await post({ remove: ["n3"] }, "?force=true");
+    await assertFailure(query.answer, 400, "invalid_argument");
+    const large = await post(`{"remove":["${"n".repeat(1_600_000)}"]}`);
+    await assertFailure(large.answer, 413, "body_too_large");
+    assertEquals([...query.service.orders, ...large.service.orders], []);
+  },
+);
 
-Deno.test("each refusal has its code, its status and its outcome", async () => {
+Deno.test("membership and leader transfer errors map to their HTTP status, retryable flag and outcome", async () => {
   const refusals: readonly (readonly [FailureCode, number, boolean])[] = [
     ["nothing_to_change", 400, false],
     ["member_not_found", 404, false],
@@ -169,7 +173,7 @@ Deno.test("each refusal has its code, its status and its outcome", async () => {
   }
 });
 
-Deno.test("the leadership is handed over to a member or to anyone, and the new leader named", async () => {
+Deno.test("POST /cluster/leader transfers leadership to a given member or to any, and returns the new leader", async () => {
   const { service, request } = appUnderTest();
   const move = (body: string) => request("/cluster/leader?timeout=3s", { method: "POST", body });
   const named = await move('{"member":"n3"}');
@@ -185,7 +189,7 @@ Deno.test("the leadership is handed over to a member or to anyone, and the new l
   assertEquals(service.orders.length, 2);
 });
 
-Deno.test("a hand-over that another member won is told as what it is", async () => {
+Deno.test("a leadership transfer that another member wins returns 503 not_taken_over and names the winner", async () => {
   const { service, request } = appUnderTest();
   service.newLeader = "n2";
   const answer = await request("/cluster/leader", { method: "POST", body: '{"member":"n3"}' });

@@ -55,7 +55,7 @@ Deno.test("a node is connected to the members in its log", () => {
   assertEquals(held(), ["n1", "n2", "n4"]);
 });
 
-Deno.test("a node stays connected to the members that others named until its log names it and its leader", () => {
+Deno.test("a joining node stays connected to the members it learned at join while it replays old configurations", () => {
   using node = setUp([], ["n3", "n8", "n9"]);
   const { log, connections, held } = node;
   connections.update();
@@ -70,7 +70,7 @@ Deno.test("a node stays connected to the members that others named until its log
   assertEquals(held().includes("n9"), true);
 });
 
-Deno.test("the connection to a removed member ends after a moment, and the node reports it", async () => {
+Deno.test("the connection to a removed member is closed after a delay, and onDropped is called", async () => {
   using node = setUp(["n1", "n2", "n3"], []);
   const { log, connections, dropped, held } = node;
   connections.update();

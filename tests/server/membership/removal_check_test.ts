@@ -61,7 +61,7 @@ function startCheck() {
   };
 }
 
-Deno.test("a node asks a peer with a new link until that has given a final response", async () => {
+Deno.test("RemovalCheck polls a newly connected peer until it gets a committed member list or a permanent error", async () => {
   for (const final of [LIST, failure("unauthenticated", false)]) {
     const asksAgainAfter = startCheck();
     assertEquals(await asksAgainAfter(LIST), true, "The request is older than the link");

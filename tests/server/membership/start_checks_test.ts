@@ -7,7 +7,7 @@ import { askWhileEmpty } from "../../../server/membership/start_checks.ts";
 import { ManualClock } from "../../support/host.ts";
 
 for (const lookupMs of [200, 5_200, 40_200]) {
-  Deno.test(`an empty node waits for a silent member from the end of a lookup of ${lookupMs} ms on`, () => {
+  Deno.test(`an empty node's wait for an unresponsive member starts only after a DNS lookup of ${lookupMs} ms ends`, () => {
     const clock = new ManualClock();
     const members = ["n1", "n2"].map((id) => ({ id: id as NodeId, url: `http://${id}.test` }));
     const passed: Input[] = [];

@@ -34,7 +34,7 @@ const VOTERS = IDS.map((id) => `${id} voter`);
 
 // [M-14]
 Deno.test(
-  "[system] a clone that heals changes no member, and hinders neither the real one nor its healing",
+  "[system] a clone with --heal on changes no membership, and the real member can still restart and rejoin",
   slow,
   async () => {
     await using site = new InProcessCluster(withTls(HEAL));
@@ -53,29 +53,37 @@ Deno.test(
   },
 );
 
-Deno.test("a node sends no token to the URL that a request to heal names", heavy, async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  const tokens: (string | null)[] = [];
-  const options = {
-    hostname: "127.0.0.1",
-    port: 0,
-    cert: site.read("n1.crt"),
-    key: site.read("n1.key"),
-    onListen() {},
-  };
-  await using other = Deno.serve(options, (request) => {
-    tokens.push(request.headers.get("authorization"));
-    return new Response();
-  });
-  const heal = { url: `https://localhost:${other.addr.port}`, run: "0".repeat(32) };
-  await assertRejects(() => clientOf(site, "n1").changeMembers({ heal }), Error, "Another process");
-  assertEquals(tokens, [null]);
-});
+Deno.test(
+  "a node sends no Authorization header when it probes the URL given in a heal request",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    const tokens: (string | null)[] = [];
+    const options = {
+      hostname: "127.0.0.1",
+      port: 0,
+      cert: site.read("n1.crt"),
+      key: site.read("n1.key"),
+      onListen() {},
+    };
+    await using other = Deno.serve(options, (request) => {
+      tokens.push(request.headers.get("authorization"));
+      return new Response();
+    });
+    const heal = { url: `https://localhost:${other.addr.port}`, run: "0".repeat(32) };
+    await assertRejects(
+      () => clientOf(site, "n1").changeMembers({ heal }),
+      Error,
+      "Another process",
+    );
+    assertEquals(tokens, [null]);
+  },
+);
 
 // [M-14]
 Deno.test(
-  "[system] a learner that the leader does not reach at its URL replaces nobody, and says so",
+  "[system] a replacement that the leader cannot reach at its URL stays a learner and reports why",
   slow,
   async () => {
     await using site = new InProcessCluster(withTls(HEAL));
@@ -99,7 +107,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a learner names the URL that the leader dials, also if its settings have another",
+  "[system] an unreachable learner reports the URL registered in the cluster, not the one in its current flags",
   slow,
   async () => {
     await using site = new InProcessCluster(withTls());
@@ -114,7 +122,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] an empty node heals under a new URL only if the cluster knows its member there",
+  "[system] a wiped node rejoins at a new URL with --heal only after the member was moved to that URL",
   slow,
   async () => {
     await using site = new InProcessCluster(withTls(HEAL));
@@ -134,7 +142,7 @@ Deno.test(
 
 // [M-13]
 Deno.test(
-  "[system] a node whose quota is too small stays a learner, is named, and stops no write",
+  "[system] a node whose quota is too small stays a learner, is reported in status, and blocks no writes",
   slow,
   async () => {
     await using site = new InProcessCluster(withTls(HEAL));

@@ -35,7 +35,7 @@ async function begun(): Promise<{ readonly subject: Subject; readonly cursor: st
 
 for (const route of ROUTES) {
   Deno.test(
-    `${nameOf(route)}: whatever is wrong gets its documented code, and changes nothing`,
+    `${nameOf(route)}: each invalid request gets its documented error code and changes nothing`,
     heavy,
     async () => {
       const { subject, cursor } = await begun();
@@ -53,7 +53,7 @@ for (const route of ROUTES) {
 }
 
 Deno.test(
-  "[system] random requests of every route, right ones and wrong ones, are answered as the model says",
+  "[system] random valid and invalid requests get the responses that the reference model predicts",
   slow,
   async () => {
     const { cursor } = await begun();
@@ -141,7 +141,7 @@ async function askBeyondStore(subject: Subject): Promise<void> {
 }
 
 Deno.test(
-  "[system] each route fails in every way of its own that the document names",
+  "[system] each route can be made to return every route-specific error code that it documents",
   slow,
   async () => {
     const seen = new Set<string>();

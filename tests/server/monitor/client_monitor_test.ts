@@ -42,7 +42,7 @@ class MonitorUnderTest {
   }
 }
 
-Deno.test("a rate covers the last five to ten seconds", () => {
+Deno.test("ClientMonitor reports a steady request rate and forgets a client after ten idle seconds", () => {
   const node = new MonitorUnderTest();
   for (let second = 0; second < 23; second++) {
     node.send(callerOf("hash"), 100);
@@ -54,7 +54,7 @@ Deno.test("a rate covers the last five to ten seconds", () => {
   assertEquals([node.monitor.size, node.clock.timerCount], [0, 0]);
 });
 
-Deno.test("a client is its token, else its certificate, else its address", () => {
+Deno.test("ClientMonitor identifies a client by token, else by certificate, else by address", () => {
   const node = new MonitorUnderTest();
   node.send(callerOf("hash", "10.0.0.1"), 3);
   node.send(callerOf("hash", "10.0.0.2"), 3);
@@ -72,20 +72,20 @@ Deno.test("a client is its token, else its certificate, else its address", () =>
   assertEquals(node.rates[0], "address 10.0.0.1 10");
 });
 
-Deno.test("further requests of a client look up no token", () => {
+Deno.test("ClientMonitor looks up a token's name only once for repeated requests", () => {
   const node = new MonitorUnderTest();
   node.send(callerOf("hash"), 1_000);
   node.send(callerOf(""), 1_000);
   assertEquals(node.lookups, 1);
 });
 
-Deno.test("a flood of wrong tokens takes one counter, that of its address", () => {
+Deno.test("a flood of invalid tokens uses a single counter, keyed by source address", () => {
   const node = new MonitorUnderTest();
   for (let at = 0; at < 10_000; at++) node.send(callerOf(`wrong ${at}`));
   assertEquals([node.monitor.size, node.rates], [1, ["address 10.0.0.1 10000"]]);
 });
 
-Deno.test("a flood of addresses is summed up, and hides no heavy client that comes late", () => {
+Deno.test("a flood of addresses is aggregated as others in bounded memory, and a late heavy client is still listed", () => {
   const node = new MonitorUnderTest();
   // Each of these has more requests than the late client sends between two rounds of dropping.
   for (let at = 0; at < COUNTERS_MAX; at++) node.send(callerOf("", `early ${at}`), 20);
@@ -101,7 +101,7 @@ Deno.test("a flood of addresses is summed up, and hides no heavy client that com
   assertEquals(sum, 20 * COUNTERS_MAX + 101_000);
 });
 
-Deno.test("a silent client with many connections or watches is named among busy ones", () => {
+Deno.test("a client with no requests but the most connections or watches is listed among busier clients", () => {
   const node = new MonitorUnderTest();
   const busy = Array.from({ length: 1_000 }, (_, at) => callerOf("", `busy ${at}`));
   for (const caller of busy) node.send(caller);

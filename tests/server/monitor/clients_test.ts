@@ -79,7 +79,7 @@ const INTERFACES: Record<string, [(access: Access) => Program | Promise<Program>
       watch: () => grpc.open("watch", { token }).send({ createRequest: { key: KEY } }).next(),
     };
   }, 1],
-  "a stream of renewals": [({ url, token, owned }) => {
+  "gRPC lease keep-alive stream": [({ url, token, owned }) => {
     const grpc = owned.use(new GrpcClient(url));
     const renewals = grpc.open("leaseKeepAlive", { token });
     const watches = grpc.open("watch", { token });
@@ -88,7 +88,7 @@ const INTERFACES: Record<string, [(access: Access) => Program | Promise<Program>
       watch: () => watches.send({ createRequest: { key: KEY } }).next(),
     };
   }, 1],
-  "the JSON gateway": [(access) => {
+  "etcd's JSON gateway": [(access) => {
     const { ask, open } = httpOf(access, { isHttp2: true });
     const post = (json: unknown) => ({
       method: "POST",
@@ -133,7 +133,7 @@ async function startOn(site: InProcessCluster) {
 }
 
 for (const [name, [open, connections]] of Object.entries(INTERFACES)) {
-  Deno.test(`requests, connections and watches count for their token: ${name}`, async () => {
+  Deno.test(`/v1/node/clients attributes requests, connections and watches to their token: ${name}`, async () => {
     await using site = new InProcessCluster();
     const { url, token, report, countsOnce } = await startOn(site);
     const holds = (expected: readonly number[]) =>
@@ -154,7 +154,7 @@ for (const [name, [open, connections]] of Object.entries(INTERFACES)) {
 }
 
 Deno.test(
-  "refused requests count, and those without a valid token for their address",
+  "rejected requests count toward their token, or toward their address if the token is invalid",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -182,7 +182,7 @@ Deno.test(
   },
 );
 
-Deno.test("each message in a body of the gateway counts", async () => {
+Deno.test("each message in a streamed etcd gateway body counts as one request", async () => {
   await using site = new InProcessCluster();
   const { url, token, countsOnce } = await startOn(site);
   await using owned = new AsyncDisposableStack();
@@ -195,7 +195,7 @@ Deno.test("each message in a body of the gateway counts", async () => {
   );
 });
 
-Deno.test("a connection without a request counts for its address, until it closes", async () => {
+Deno.test("a connection that has sent no request is attributed to its address until it closes", async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   const connections = async () => {
@@ -210,7 +210,7 @@ Deno.test("a connection without a request counts for its address, until it close
   await until("the connection to end", async () => await connections() === 0);
 });
 
-Deno.test("[system] a node forgets a client that has gone", slow, async () => {
+Deno.test("[system] an inactive client disappears from /v1/node/clients", slow, async () => {
   await using site = new InProcessCluster();
   const { token, send, report } = await startOn(site);
   await until("the client to appear", async () => {
@@ -220,7 +220,7 @@ Deno.test("[system] a node forgets a client that has gone", slow, async () => {
   await until("the client to disappear", async () => !(await report()).has("program"));
 });
 
-Deno.test("the report needs the right that lists tokens, and shows no secret or hash", async () => {
+Deno.test("/v1/node/clients needs the tokens right and reveals no token secret or hash", async () => {
   await using site = new InProcessCluster();
   const { root, send } = await startOn(site);
   const rights = ["members", "snapshots", "compaction", "metrics", "audit"] as const;

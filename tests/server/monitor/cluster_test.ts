@@ -15,32 +15,42 @@ interface Scene {
 
 const PUTS = 'raftkv_server_requests_total{method="PUT",route="/v1/kv/{key}",code="200"}';
 
-Deno.test("[system] a cluster shows its state in metrics, probes and logs", slow, async (test) => {
-  await using cluster = await Cluster.startSteady(["--log-level", "debug"]);
-  const leader = await cluster.leader();
-  const follower = cluster.nodes.find((node) => node !== leader)!;
-  const step = (name: string, run: (scene: Scene) => Promise<void>) =>
-    test.step(name, () => run({ cluster, leader, follower }));
-  await step("writes move counters, histograms and gauges", countsWrites);
-  await step("watches count while they are open", countsWatches);
-  await step("page, board and rules name what a node serves", namesAgree);
-  await test.step({
-    ...needs("promtool").step("promtool accepts the metrics"),
-    fn: async () => {
-      await promtool(["check", "metrics"], (await ask(follower, "/metrics")).text);
-    },
-  });
-  await step("the revision or the idempotency key leads to the leader's line", followsWhileOpen);
-  const root = await tokenFor(cluster.nodes[0]!, "root");
-  await step(
-    "with tokens the id does, and no secret shows",
-    (scene) => followsWhileClosed(scene, root),
-  );
-  await step(
-    "a node without a majority is live but not ready",
-    (scene) => losesMajority(scene, root),
-  );
-});
+Deno.test(
+  "[system] metrics, health probes and logs reflect the state of a running cluster",
+  slow,
+  async (test) => {
+    await using cluster = await Cluster.startSteady(["--log-level", "debug"]);
+    const leader = await cluster.leader();
+    const follower = cluster.nodes.find((node) => node !== leader)!;
+    const step = (name: string, run: (scene: Scene) => Promise<void>) =>
+      test.step(name, () => run({ cluster, leader, follower }));
+    await step("writes move counters, histograms and gauges", countsWrites);
+    await step("the watcher gauge counts watches while they are open", countsWatches);
+    await step(
+      "the Grafana dashboard and alert rules use only metrics and labels that a node serves",
+      namesAgree,
+    );
+    await test.step({
+      ...needs("promtool").step("promtool accepts the metrics"),
+      fn: async () => {
+        await promtool(["check", "metrics"], (await ask(follower, "/metrics")).text);
+      },
+    });
+    await step(
+      "a write can be traced to the leader's log line by its revision or idempotency key",
+      followsWhileOpen,
+    );
+    const root = await tokenFor(cluster.nodes[0]!, "root");
+    await step(
+      "with authentication on, a write can be traced by request id, and logs and metrics leak no secret",
+      (scene) => followsWhileClosed(scene, root),
+    );
+    await step(
+      "a node without a majority is live but not ready",
+      (scene) => losesMajority(scene, root),
+    );
+  },
+);
 
 async function countsWrites({ cluster, leader, follower }: Scene): Promise<void> {
   await cluster.settled();

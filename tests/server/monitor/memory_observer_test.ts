@@ -8,11 +8,11 @@ const memory = (level: "ok" | "high" | "full", usedBytes: number) => ({
   quotaBytes: 100,
 });
 
-Deno.test("a store that a new write fills is reported at once", () => {
+Deno.test("MemoryObserver emits memory_full at once when a new write fills the store", () => {
   assertEquals(new MemoryObserver(() => 5).observe(memory("full", 100), 0)?.kind, "memory_full");
 });
 
-Deno.test("levels that old entries pass through are not reported, and the one that stays is", () => {
+Deno.test("MemoryObserver skips transient levels while old entries replay and reports the level that persists", () => {
   const observer = new MemoryObserver(() => 60_000);
   const turns = [
     [memory("high", 85), 0],

@@ -5,7 +5,7 @@ import { metricsText } from "../../../server/service/reports/metrics.ts";
 import { FakeService } from "../fake_service.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
-Deno.test("a node that can ask neither peers nor disk serves its other metrics", async () => {
+Deno.test("metricsText still returns the other metrics when peer statuses and disk usage are unavailable", async () => {
   using directory = new TemporaryDirectory();
   const service = new FakeService();
   service.memberStatuses = () => Promise.reject(new ApiError("overloaded"));

@@ -24,7 +24,7 @@ async function linesOf(
   return lines;
 }
 
-Deno.test("a line has time, level and node, and no time where the journal adds one", async () => {
+Deno.test("a log line has time, level and node id, and omits the time when the system journal adds its own", async () => {
   assertMatch(
     `${await linesOf([APPLIED])}`,
     /^[\dT:.-]{23}Z DEBUG n1 applied requestId=a index=3 revision=2$/,
@@ -34,7 +34,7 @@ Deno.test("a line has time, level and node, and no time where the journal adds o
   ]);
 });
 
-Deno.test("a level prints its own lines and the more severe ones", async () => {
+Deno.test("a log level prints messages of that level and more severe ones", async () => {
   const levels = ["debug", "info", "warn", "error"] as const;
   for (const [at, level] of levels.entries()) {
     const lines = await linesOf([APPLIED, { event: "stopped" }, LOST, { event: "short_of_room" }], {
@@ -44,18 +44,18 @@ Deno.test("a level prints its own lines and the more severe ones", async () => {
   }
 });
 
-Deno.test("a slow reader loses debug lines only", async () => {
+Deno.test("when log output backs up, debug lines are dropped while warnings are kept", async () => {
   const lines = await linesOf([...Array(10_100).fill(APPLIED), LOST]);
   assertEquals(lines.length, 10_001);
   assertMatch(lines.at(-1)!, /WARN/);
 });
 
-Deno.test("lines do not pile up behind a stalled reader", async () => {
+Deno.test("at most 20,000 log lines are buffered while output is stalled", async () => {
   const lines = await linesOf(Array(30_000).fill(LOST));
   assertEquals(lines.length, 20_000);
 });
 
-Deno.test("the page gives each event its level", () => {
+Deno.test("the log level documented for each event matches the code", () => {
   const rows = rowsOf(PAGE).filter((row) => row.length === 4);
   assert(rows.length > 0);
   for (const [, event = "", level] of rows) {
@@ -63,7 +63,7 @@ Deno.test("the page gives each event its level", () => {
   }
 });
 
-Deno.test("an event takes one line, whatever it quotes", async () => {
+Deno.test("newlines and control characters in a log message are replaced by spaces", async () => {
   const lines = await linesOf([{ event: "failed", message: "a\r\nb\x1bc" }], { keepsTime: true });
   assertEquals(lines, ["ERROR n1 failed: a b c"]);
 });

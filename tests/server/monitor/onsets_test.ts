@@ -14,7 +14,7 @@ function started(): [Onsets, (ms: number) => void] {
   return [new Onsets(clock), (ms) => nowMs += ms];
 }
 
-Deno.test("a link is down since it broke, whatever attempts and elections follow", () => {
+Deno.test("a peer link's down-since time is its first failure, unchanged by later failures and elections", () => {
   const [onsets, pass] = started();
   onsets.onPeerUp(n2);
   assertEquals(onsets.ofLink(n2), null);
@@ -28,14 +28,14 @@ Deno.test("a link is down since it broke, whatever attempts and elections follow
   assertEquals(onsets.ofLink(n2), null);
 });
 
-Deno.test("a node does not claim to know when a peer went down that it has never reached", () => {
+Deno.test("the down-since time of a peer that was never reached is the node's start, marked as inexact", () => {
   const [onsets, pass] = started();
   pass(10);
   onsets.onPeerDown(n2);
   assertEquals(onsets.ofLink(n2), { timeMs: 1_000, ageMs: 10, isExact: false });
 });
 
-Deno.test("a lost leader, a full store and a full disk have onsets for as long as they last", () => {
+Deno.test("Onsets records when leader loss, full memory and a full disk began, and clears each on recovery", () => {
   const [onsets, pass] = started();
   const leader = { leaderId: n2, term: 1 as never };
   const memory = { usedBytes: 0, quotaBytes: 0 };

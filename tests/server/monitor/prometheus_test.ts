@@ -49,7 +49,7 @@ const BACKGROUND = [
 ];
 
 Deno.test(
-  "[system] each alert fires on its fault, and none in a sound cluster",
+  "[system] each alert fires on its fault, and none fires in a healthy cluster",
   needs("promtool"),
   async () => {
     using directory = new TemporaryDirectory();
@@ -77,7 +77,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] Prometheus accepts the scrape config and the board's queries",
+  "[system] promtool accepts the scrape config and the Grafana dashboard's queries",
   needs("promtool"),
   async () => {
     using directory = new TemporaryDirectory();
@@ -90,7 +90,7 @@ Deno.test(
   },
 );
 
-Deno.test("a bucket counts the durations up to and including its bound, in seconds", () => {
+Deno.test("a histogram bucket counts durations up to and including its bound, in seconds", () => {
   const histogram = new Histogram();
   for (const durationMs of [1, 2, 9_997]) histogram.observe(durationMs);
   const text = histogram.text("h", {});

@@ -6,7 +6,7 @@ import { ANONYMOUS } from "@raftkv/core/kv";
 import { Monitor } from "../../../server/monitor/monitor.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
-Deno.test("a node keeps 100 events, without errors and without repeated failures of a link", () => {
+Deno.test("recentEvents keeps the last 100 events and omits internal errors and repeated peer_down events", () => {
   const { recentEvents } = new Monitor(systemHost);
   const peer = "n2" as NodeId;
   recentEvents.add({ kind: "peer_down", peer, reason: "closed" }, 1);
@@ -17,7 +17,7 @@ Deno.test("a node keeps 100 events, without errors and without repeated failures
   assertEquals([recentEvents.all.length, recentEvents.all[0]?.timeMs], [100, 4]);
 });
 
-Deno.test("samples cover five minutes, and leave out requests that observe the node", () => {
+Deno.test("the sampler keeps five minutes of rates and excludes status requests from the request rate", () => {
   const monitor = new Monitor(systemHost);
   const { sampler } = monitor;
   sampler.onTime(0, 1);

@@ -23,24 +23,24 @@ function logOf(seconds: readonly number[], writeAt: (second: number) => number |
 
 const AN_HOUR = Array.from({ length: 3_600 }, (_, second) => second);
 
-Deno.test("a pending sync is logged after five seconds, and so is its end", () => {
+Deno.test("a disk sync pending for five seconds is logged as a stall, and its completion is logged too", () => {
   assertEquals(logOf(AN_HOUR, (second) => second <= 8 ? 1 : null), [
     "has waited 5 s for its disk to finish a sync",
     "no longer waits for its disk to finish a sync, after 8 s",
   ]);
 });
 
-Deno.test("a disk that is always busy, or a process that was paused, is no stall", () => {
+Deno.test("continuous short syncs and a paused process are not logged as disk stalls", () => {
   assertEquals(logOf(AN_HOUR, (second) => Math.floor(second / 4)), []);
   assertEquals(logOf([0, 1, 60], () => 1), []);
 });
 
-Deno.test("a stall that lasts or repeats for an hour takes few lines", () => {
+Deno.test("log lines are rate-limited for a stall that lasts or recurs for an hour", () => {
   assertEquals(logOf(AN_HOUR, () => 1).length, 9);
   assertEquals(logOf(AN_HOUR, (second) => Math.floor(second / 7)).length, 18);
 });
 
-Deno.test("a leader remembers the stalls of a follower only while that is a member", () => {
+Deno.test("a leader rate-limits a follower's stall reports only while the follower is a member", () => {
   const id = "n2" as NodeId;
   const index = 1 as LogIndex;
   const status = { role: "leader", commitIndex: index, lastIndex: index } as const;

@@ -20,7 +20,7 @@ const [HOUR_MS, MIB] = [3_600_000, 2 ** 20];
 const flags = { data: ":memory:", listen: "127.0.0.1:0" };
 const CONFIG = loadNodeConfig({ flags, env: {}, file: null });
 
-Deno.test("the time of a program's command is the leader's date, wherever that jumps", async () => {
+Deno.test("a custom machine's apply gets the leader's wall-clock time, even after the clock jumps", async () => {
   let dateMs = Date.now();
   const host = hostWithClock({ dateMs: () => dateMs });
   const definition = defineStateMachine({
@@ -51,7 +51,7 @@ async function startLarge(found: { readonly foundMemoryBytes?: number }) {
   return { url: node.url, get, [Symbol.asyncDispose]: () => node.close() };
 }
 
-Deno.test("a process near its memory is a warning, and fails no probe", async () => {
+Deno.test("a process near its memory limit gets a health warning but fails no probe", async () => {
   await using node = await startLarge({ foundMemoryBytes: 4_096 * MIB });
   const health = (...flags: string[]) => raftkv(["health", "--node", node.url, ...flags]);
   const { code, stdout } = await health("--fail-on", "critical");
@@ -63,12 +63,12 @@ Deno.test("a process near its memory is a warning, and fails no probe", async ()
   assertMatch(metrics, /^raftkv_process_heap_limit_bytes 1073741824$/m);
 });
 
-Deno.test("the memory of a program does not count against the share of its node", async () => {
+Deno.test("the memory used by an embedding program raises no health finding against its node's memory limit", async () => {
   await using node = await startLarge({});
   assertEquals(findingsOf(await (await node.get("/cluster/status")).json()), []);
 });
 
-Deno.test("a node tells of the snapshot by which it catches up", heavy, async () => {
+Deno.test("a node emits snapshot_installed when it catches up from a snapshot", heavy, async () => {
   await using site = new InProcessCluster(withTls({ "snapshot-log-bytes-min": "1" }));
   await foundStore(site, "a", ["n1", "n2", "n3"]);
   await site.stop("n3");
@@ -87,7 +87,7 @@ Deno.test("a node tells of the snapshot by which it catches up", heavy, async ()
   assertMatch(describeReport(reportOf(event), "n3"), /^installed a snapshot .* up to entry \d+$/);
 });
 
-Deno.test("a node that waits to join reports the problem at each URL once", async () => {
+Deno.test("joinCluster reports a repeated failure only once per URL", async () => {
   const ended = new AbortController();
   const events: NodeEvent[] = [];
   let requests = 0;
@@ -111,7 +111,7 @@ Deno.test("a node that waits to join reports the problem at each URL once", asyn
   assertEquals(events, urls.map((url) => ({ kind: "joining", url, problem: "Refused" })));
 });
 
-Deno.test("a node that cannot enable authentication tries once in a heartbeat", () => {
+Deno.test("a failing attempt to enable authentication is retried once per heartbeat interval", () => {
   let attempts = 0;
   const service = {
     guard: { hasRootToken: true, auth: { isEnabled: false } },

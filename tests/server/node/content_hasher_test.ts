@@ -8,7 +8,7 @@ function* unreadable(): Generator<number, string> {
   throw new RangeError("A record ends beyond its block");
 }
 
-Deno.test("members whose contents cannot be read go on, and agree with nobody", async () => {
+Deno.test("ContentHasher returns a node-specific unreadable hash instead of throwing on unreadable data", async () => {
   const round = { term: 1 as Term, number: 1, index: 5 as LogIndex };
   const results = await Promise.all(
     ["n1", "n2"].map((nodeId) =>

@@ -33,51 +33,59 @@ async function flipBit(node: RunningNode): Promise<void> {
   machine[HISTORY].state.records.get(keyFromText("balance")!)!.value[0]! ^= 8;
 }
 
-Deno.test("an outvoted node is fenced, and recover still finds its data", heavy, async () => {
-  await using site = new InProcessCluster();
-  const { n1, n3, startThird } = await startCluster(site);
-  assertEquals((await health(n1, "--compare")).code, 0);
-  await flipBit(n3);
-  await health(n1, "--compare");
-  await assertRejects(() => n3.finished, StateDivergedError, "A majority has other contents");
-  await assertRejects(startThird, NotAMemberError, "may hold the last good copy");
+Deno.test(
+  "a node whose contents differ from the majority's shuts down, and recover can still restore its data",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { n1, n3, startThird } = await startCluster(site);
+    assertEquals((await health(n1, "--compare")).code, 0);
+    await flipBit(n3);
+    await health(n1, "--compare");
+    await assertRejects(() => n3.finished, StateDivergedError, "A majority has other contents");
+    await assertRejects(startThird, NotAMemberError, "may hold the last good copy");
 
-  const { code, stdout } = await health(n1, "--compare");
-  assertEquals(code, 1);
-  assertMatch(stdout, /not compared: n3\n/);
-  assertMatch(stdout, /critical: .* differ: n1, n2 against n3. They last agreed at revision 2\./);
-  assert(site.events.some(({ kind }) => kind === "contents_differ"));
-  const metrics = async () => await (await fetch(`${n1.url}/metrics`)).text();
-  assertMatch(await metrics(), /^raftkv_server_contents_differ 1$/m);
+    const { code, stdout } = await health(n1, "--compare");
+    assertEquals(code, 1);
+    assertMatch(stdout, /not compared: n3\n/);
+    assertMatch(stdout, /critical: .* differ: n1, n2 against n3. They last agreed at revision 2\./);
+    assert(site.events.some(({ kind }) => kind === "contents_differ"));
+    const metrics = async () => await (await fetch(`${n1.url}/metrics`)).text();
+    assertMatch(await metrics(), /^raftkv_server_contents_differ 1$/m);
 
-  await site.connect(n1).changeMembers({ remove: ["n3"] });
-  await until("no finding", async () => (await health(n1, "--compare")).code === 0);
-  assertMatch(await metrics(), /^raftkv_server_contents_differ 0$/m);
-  const where = ["--data", site.path("n3"), "--id", "n3", "--advertise", n3.url];
-  const recovery = await raftkv(["recover", "--force-new-cluster", "--yes", ...where]);
-  assertEquals(recovery.code, 0);
-  assertMatch(recovery.stdout, /^keep the other old members stopped .* different_clusters$/m);
-  const recovered = await site.start({ data: site.path("n3") });
-  assertEquals((await site.connect(recovered).get("balance"))?.value, 100);
-});
-
-Deno.test("two members that differ both serve, until the third decides", heavy, async () => {
-  await using site = new InProcessCluster();
-  const { n1, n2, n3, startThird } = await startCluster(site);
-  await n3.close();
-  await flipBit(n2);
-  const isReported = async () =>
-    (await health(n2, "--compare")).stdout.includes("No side has a majority");
-  await until("the finding", isReported);
-  await site.connect(n2).put("other", 1);
-  await startThird();
-  await health(n1, "--compare");
-  await assertRejects(() => n2.finished, StateDivergedError);
-  assertEquals((await site.connect(n1).get("balance"))?.value, 100);
-});
+    await site.connect(n1).changeMembers({ remove: ["n3"] });
+    await until("no finding", async () => (await health(n1, "--compare")).code === 0);
+    assertMatch(await metrics(), /^raftkv_server_contents_differ 0$/m);
+    const where = ["--data", site.path("n3"), "--id", "n3", "--advertise", n3.url];
+    const recovery = await raftkv(["recover", "--force-new-cluster", "--yes", ...where]);
+    assertEquals(recovery.code, 0);
+    assertMatch(recovery.stdout, /^keep the other old members stopped .* different_clusters$/m);
+    const recovered = await site.start({ data: site.path("n3") });
+    assertEquals((await site.connect(recovered).get("balance"))?.value, 100);
+  },
+);
 
 Deno.test(
-  "the advice in a dispute keeps the sound side, although the leader is wrong",
+  "two members with different contents keep serving until the third returns and outvotes the corrupt one",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { n1, n2, n3, startThird } = await startCluster(site);
+    await n3.close();
+    await flipBit(n2);
+    const isReported = async () =>
+      (await health(n2, "--compare")).stdout.includes("No side has a majority");
+    await until("the finding", isReported);
+    await site.connect(n2).put("other", 1);
+    await startThird();
+    await health(n1, "--compare");
+    await assertRejects(() => n2.finished, StateDivergedError);
+    assertEquals((await site.connect(n1).get("balance"))?.value, 100);
+  },
+);
+
+Deno.test(
+  "following the advice of health --compare keeps the correct data when the leader is the corrupt member",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -98,7 +106,7 @@ Deno.test(
   },
 );
 
-Deno.test("a comparison needs the right to snapshots", async () => {
+Deno.test("comparing members' contents is denied to a tenant token and allowed for root", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   const tenant = site.connect(node, { token });
@@ -106,7 +114,7 @@ Deno.test("a comparison needs the right to snapshots", async () => {
   assertEquals((await root.status({ compare: true })).comparison?.sides, [{ members: ["n1"] }]);
 });
 
-Deno.test("a comparison needs its cluster version", async () => {
+Deno.test("comparing members' contents fails with members_outdated below the required cluster version", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ "cluster-version-max": `${VERSIONS.contentHashes.state - 1}` });
   await site.connect(node).put("a", 1);

@@ -39,7 +39,7 @@ const MISHAPS: Readonly<Record<string, (directory: string) => void>> = {
 };
 
 Deno.test(
-  "a node ends, and takes no more writes, if its data directory is taken away",
+  "a node shuts down with LostLogError and takes no writes if its data directory is deleted or replaced",
   unlessWindows("unlink"),
   async () => {
     await Promise.all(
@@ -65,7 +65,7 @@ Deno.test(
   },
 );
 
-Deno.test("a node ends if an older copy is written over its log", async () => {
+Deno.test("a node shuts down with LostLogError if its log is overwritten with an older copy", async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   const kv = site.connect(node);
@@ -81,7 +81,7 @@ Deno.test("a node ends if an older copy is written over its log", async () => {
 });
 
 Deno.test(
-  "a snapshot that fails for the missing directory ends the node for that cause",
+  "taking a snapshot after the data directory was deleted shuts the node down with LostLogError",
   unlessWindows("unlink"),
   async () => {
     await using site = new InProcessCluster();
@@ -96,7 +96,7 @@ Deno.test(
   },
 );
 
-Deno.test("a machine that stops without its directory ends for that cause, and reports no bug", async () => {
+Deno.test("closing a custom machine whose directory was emptied gives LostLogError and no internal_error event", async () => {
   await using site = new InProcessCluster();
   const counter = defineStateMachine({
     initial: () => 0,

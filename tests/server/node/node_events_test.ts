@@ -32,7 +32,7 @@ function eventsOf(changes: readonly object[]): readonly NodeEvent[][] {
   });
 }
 
-Deno.test("a node reports each leader once, and the loss of one", () => {
+Deno.test("ReplicaObserver emits leader_elected once per leader and term, and leader_lost once", () => {
   const [first, second] = ["n1", "n2"] as NodeId[];
   const changes = [
     { term: 1 },
@@ -54,7 +54,7 @@ Deno.test("a node reports each leader once, and the loss of one", () => {
   ]);
 });
 
-Deno.test("a leader says why it stepped down, also if it knows its successor at once", () => {
+Deno.test("a leader logs why it stepped down, even if it learns of the new leader at the same time", () => {
   const changes = [{ leaderId: "n3", term: 1 }, {
     leaderId: "n1",
     term: 2,
@@ -66,7 +66,7 @@ Deno.test("a leader says why it stepped down, also if it knows its successor at 
   ]);
 });
 
-Deno.test("a node reports damage once, and its repair", () => {
+Deno.test("ReplicaObserver emits damaged once for lost log entries, and repaired when they are restored", () => {
   const changes = [
     {},
     { damage: { isWhole: false, isStateLost: false, lost: LOST } },
@@ -81,12 +81,12 @@ Deno.test("a node reports damage once, and its repair", () => {
   ]);
 });
 
-Deno.test("a node reports a full disk once, and free space on it", () => {
+Deno.test("ReplicaObserver emits short_of_room once for a full disk, and has_room when space is freed", () => {
   const changes = [false, true, true, false].map((isShortOfRoom) => ({ isShortOfRoom }));
   assertEquals(eventsOf(changes), [[], [{ kind: "short_of_room" }], [], [{ kind: "has_room" }]]);
 });
 
-Deno.test("the reason of a refused connection says what to do", () => {
+Deno.test("explainRefusal adds advice to a bad_proof peer refusal and leaves other reasons unchanged", () => {
   for (const by of ["Peer refused", "Refused the peer"]) {
     const text = explainRefusal(`${by}: bad_proof`);
     assertEquals(text, `${by}: bad_proof (the secrets differ: give all members the same one)`);

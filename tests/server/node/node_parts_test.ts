@@ -9,7 +9,7 @@ import { startReplicated } from "../../../server/node/start_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { connect } from "../ws_client.ts";
 
-Deno.test("all parts stop before the first closes, and each closes after the one before", async () => {
+Deno.test("NodeParts.close stops all parts first, then closes them one at a time in order", async () => {
   const calls: string[] = [];
   const note = (call: string) => () => void calls.push(call);
   const slow = Promise.withResolvers<void>();
@@ -25,7 +25,7 @@ Deno.test("all parts stop before the first closes, and each closes after the one
   assertEquals(calls, ["close c", "close d"]);
 });
 
-Deno.test("a review follows a change at once and else only time, in the order of the parts", () => {
+Deno.test("NodeParts.onCycle calls review hooks in order, at once after a change and otherwise periodically", () => {
   const calls: string[] = [];
   const note = (call: string) => () => void calls.push(call);
   const parts = new NodeParts([
@@ -45,7 +45,7 @@ Deno.test("a review follows a change at once and else only time, in the order of
   assertEquals(callsAt(253), "rare always state");
 });
 
-Deno.test("each fact of a node's standing counts as a change, once", () => {
+Deno.test("Standing.maybeUpdate returns true once for each change of leader, term, configuration or other field", () => {
   const node = {
     leaderId: null,
     term: 1,
@@ -80,7 +80,7 @@ Deno.test("each fact of a node's standing counts as a change, once", () => {
   }
 });
 
-Deno.test("a part drains while an earlier one still has work", () => {
+Deno.test("NodeParts.drain calls every part, even while an earlier part still has work", () => {
   let [isIdle, drains] = [false, 0];
   const parts = new NodeParts([{ drain: () => isIdle }, {}, { drain: () => ++drains > 0 }]);
   assertEquals([parts.drain(), drains], [false, 1]);
@@ -88,7 +88,7 @@ Deno.test("a part drains while an earlier one still has work", () => {
   assertEquals(parts.drain(), true);
 });
 
-Deno.test("a node that fails answers the requests of a socket before it closes that", async () => {
+Deno.test("a failing node responds to pending WebSocket requests before it closes the socket", async () => {
   const machine = new KvStateMachine();
   const flags = { listen: "127.0.0.1:0", data: ":memory:" };
   const node = await startReplicated(

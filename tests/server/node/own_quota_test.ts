@@ -48,7 +48,7 @@ const TOO_SMALL = "critical: The host of n1 is too small for the store";
 
 for (const [source, logBytes] of [["log", 99 * MIB], ["snapshot", 1]] as const) {
   Deno.test(
-    `[system] a smaller default quota stays above the store in a ${source}, and no restart raises it`,
+    `[system] with less memory, the default quota stays above the data in the ${source}, and restarts do not raise it`,
     slow,
     async () => {
       using data = new TemporaryDirectory();
@@ -83,7 +83,7 @@ for (const [source, logBytes] of [["log", 99 * MIB], ["snapshot", 1]] as const) 
 }
 
 Deno.test(
-  "[system] a store that has filled its default quota is full after a restart",
+  "[system] a store that has filled its default quota is still full after a restart",
   slow,
   async () => {
     using data = new TemporaryDirectory();
@@ -99,14 +99,18 @@ Deno.test(
   },
 );
 
-Deno.test("[system] a quota or memory that the operator sets is never raised", slow, async () => {
-  for (const flags of [{ "quota-bytes": "8MiB" }, { "memory-bytes": `${SMALL}` }]) {
-    using data = new TemporaryDirectory();
-    {
-      await using node = await open(data.path, LARGE);
-      await node.add("a", 8);
+Deno.test(
+  "[system] an explicit --quota-bytes or --memory-bytes is never raised to fit the existing data",
+  slow,
+  async () => {
+    for (const flags of [{ "quota-bytes": "8MiB" }, { "memory-bytes": `${SMALL}` }]) {
+      using data = new TemporaryDirectory();
+      {
+        await using node = await open(data.path, LARGE);
+        await node.add("a", 8);
+      }
+      await using node = await open(data.path, LARGE, flags);
+      await assertRejects(() => node.kv.put("b", 1), KvError, "memory quota");
     }
-    await using node = await open(data.path, LARGE, flags);
-    await assertRejects(() => node.kv.put("b", 1), KvError, "memory quota");
-  }
-});
+  },
+);

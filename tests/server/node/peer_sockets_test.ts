@@ -30,7 +30,7 @@ async function checkLargestFrame(sender: PeerSocket, receiver: PeerSocket): Prom
 }
 
 for (const scheme of ["ws", "wss"]) {
-  Deno.test(`both ends of a link over ${scheme}: report the parts of a frame, and receipts`, async () => {
+  Deno.test(`both ends of a ${scheme} peer link call onRead for partial frames and onReceipt for acknowledgements`, async () => {
     await using site = new InProcessCluster();
     const file = (name: string) => ({ path: site.path(name), source: name });
     const files = { cert: file("n1.crt"), key: file("n1.key"), ca: file("ca.crt") };

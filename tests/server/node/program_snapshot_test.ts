@@ -19,7 +19,7 @@ class KeepingMachine extends JournalMachine {
   }
 }
 
-Deno.test("a node frees no slice of a program's snapshot", async () => {
+Deno.test("a node does not free the buffers that a custom machine's snapshot returns", async () => {
   using files = new TemporaryDirectory();
   const machine = new KeepingMachine();
   const flags = { listen: "127.0.0.1:0", data: files.path };

@@ -39,7 +39,7 @@ async function send(kv: EmbeddedKv, path: string, init?: RequestInit): Promise<[
   return [response.status, await response.text()];
 }
 
-Deno.test("the default quota fits memory and heap, and a small one shortens the log", () => {
+Deno.test("fitToMemory derives the default quota from memory and heap, and lowers the snapshot threshold with it", () => {
   const fitted = (memoryMiB: number, heapMiB: number, flags = {}) => {
     const config = loadNodeConfig({ flags, env: {}, file: null });
     const { quotaBytes, snapshotLogBytesMin } = fitToMemory(config, {
@@ -58,11 +58,11 @@ Deno.test("the default quota fits memory and heap, and a small one shortens the 
   );
 });
 
-Deno.test("the nodes of a local cluster share the memory", () => {
+Deno.test("planCluster divides the memory equally among the nodes of a local cluster", () => {
   assertEquals(planCluster({}, 3_000).nodes[0]!.args.slice(-2), ["--memory-share", "1000"]);
 });
 
-Deno.test("concurrent writes stop at the quota, after a warning, and go on after a delete", async () => {
+Deno.test("concurrent writes are rejected at the quota after a memory_high warning, and resume after a delete", async () => {
   const events: string[] = [];
   await using kv = await RaftKV.open({ ...SMALL, onEvent: ({ kind }) => events.push(kind) });
   await kv.put("large", "v".repeat(0.85 * MIB));
@@ -77,7 +77,7 @@ Deno.test("concurrent writes stop at the quota, after a warning, and go on after
   await kv.put("again", "v".repeat(0.85 * MIB));
 });
 
-Deno.test("a full store says so on every interface, and serves all that does not grow it", async () => {
+Deno.test("a full store rejects growing writes over HTTP, WebSocket and Deno KV, but serves reads and deletes", async () => {
   await using kv = await RaftKV.open(SMALL);
   const named = { method: "PUT", body: '{"value":1}', headers: { "idempotency-key": "first" } };
   assertEquals((await send(kv, "/v1/kv/named", named))[0], 200);
@@ -105,14 +105,14 @@ Deno.test("a full store says so on every interface, and serves all that does not
   assertEquals((await kv.get("named"))?.version, 1);
 });
 
-Deno.test("history never fills a store", async () => {
+Deno.test("repeated overwrites of one key never fail on the quota because of their history", async () => {
   await using kv = await RaftKV.open(SMALL);
   await kv.put("large", "v".repeat(0.8 * MIB));
   await Promise.all(Array.from({ length: 200 }, () => kv.put("hot", VALUE)));
   assertLessOrEqual((await kv.status()).memory!.usedBytes, MIB + 2 * VALUE.length);
 });
 
-Deno.test("a store above its quota opens, and grows again under a larger one", async () => {
+Deno.test("a store above its quota opens for reads and deletes, and accepts puts again under a larger quota", async () => {
   using directory = new TemporaryDirectory();
   const open = (bytes: number) =>
     RaftKV.open({ directory: directory.path, settings: { "quota-bytes": bytes } });
@@ -132,7 +132,7 @@ Deno.test("a store above its quota opens, and grows again under a larger one", a
   await kv.put("a", 1);
 });
 
-Deno.test("a sole member that was full opens with its larger quota in force", async () => {
+Deno.test("a full single-node store reopened with a larger quota accepts writes immediately", async () => {
   using directory = new TemporaryDirectory();
   {
     await using kv = await RaftKV.open({ directory: directory.path, quotaBytes: MIB });
@@ -144,7 +144,7 @@ Deno.test("a sole member that was full opens with its larger quota in force", as
   await kv.put("a", 1);
 });
 
-Deno.test("the settings of the history decide when it is compacted", async () => {
+Deno.test("history-revisions-max and history-bytes-max each trigger automatic compaction", async () => {
   for (const settings of [{ "history-revisions-max": 2 }, { "history-bytes-max": 40_000 }]) {
     await using kv = await RaftKV.open({ settings });
     for (let at = 0; at < 10; at++) await kv.put("hot", VALUE);

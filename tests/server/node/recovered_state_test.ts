@@ -43,7 +43,7 @@ function configurationAt(index: number, members: typeof THREE): Entry {
   return { ...entryOf(index, 1), kind: "configuration", payload };
 }
 
-Deno.test("damaged data are refused if the node is the only member", () => {
+Deno.test("checkRepairable throws CorruptLogError for damaged data only if the node is the only member", () => {
   assertEquals([WHOLE, DAMAGED, STATELESS].map((each) => refuses(each, ALONE)), [
     false,
     true,
@@ -56,7 +56,7 @@ Deno.test("damaged data are refused if the node is the only member", () => {
   ]);
 });
 
-Deno.test("the members are those of the log, else of the snapshot, else of the settings", () => {
+Deno.test("checkRepairable takes the members from the log, else from the snapshot, else from the settings", () => {
   const grown = { ...DAMAGED, entries: [configurationAt(1, THREE), DAMAGED.entries[1]!] };
   const shrunk = { ...DAMAGED, entries: [configurationAt(1, ALONE), DAMAGED.entries[1]!] };
   assertEquals([refuses(grown, ALONE), refuses(shrunk, THREE)], [false, true]);

@@ -169,7 +169,7 @@ Deno.test("a node sends its vote only after the vote is durable", async () => {
   await harness.loop.stop();
 });
 
-Deno.test("inputs that arrive during a sync are one batch", async () => {
+Deno.test("proposals that arrive during a disk sync are written as one batch", async () => {
   const harness = new Harness(["n1"]);
   harness.loop.push({ kind: "tick" });
   await harness.disk.asked(1);
@@ -188,7 +188,7 @@ Deno.test("inputs that arrive during a sync are one batch", async () => {
   await harness.loop.stop();
 });
 
-Deno.test("entries that take long are applied in turns of their own", async () => {
+Deno.test("entries that are slow to apply are each applied in a separate event loop turn", async () => {
   const machine = new JournalMachine();
   const apply = machine.apply.bind(machine);
   machine.apply = (entry) => {
@@ -210,7 +210,7 @@ Deno.test("entries that take long are applied in turns of their own", async () =
   assertEquals([...counts], [0, 1, 2, 3]);
 });
 
-Deno.test("a failed write ends the node, and it sends nothing that depends on the write", async () => {
+Deno.test("a failed disk write is fatal, and no message that depends on the write is sent", async () => {
   const harness = new Harness(["n1", "n2", "n3"]);
   harness.loop.push(voteRequest(3));
   await harness.disk.asked(1);
@@ -222,7 +222,7 @@ Deno.test("a failed write ends the node, and it sends nothing that depends on th
   assertEquals(harness.fatal.map(String), ["Error: EIO"]);
 });
 
-Deno.test("a write to a full disk is repeated, and the node acknowledges nothing meanwhile", async () => {
+Deno.test("a write to a full disk is retried, and the node acknowledges nothing meanwhile", async () => {
   const harness = new Harness(["n1", "n2", "n3"]);
   harness.loop.push(voteRequest(3));
   await harness.disk.asked(1);
@@ -236,7 +236,7 @@ Deno.test("a write to a full disk is repeated, and the node acknowledges nothing
   await harness.loop.stop();
 });
 
-Deno.test("a node whose state differs from all others reports it to them and ends", async () => {
+Deno.test("a node whose state hash differs from all peers sends them its hash and fails with StateDivergedError", async () => {
   const harness = new Harness(["n1", "n2", "n3"]);
   for (const peer of ["n2", "n3"] as NodeId[]) harness.loop.push({ kind: "peer_up", peer });
   for (const from of ["n2", "n3"] as NodeId[]) {
@@ -254,7 +254,7 @@ Deno.test("a node whose state differs from all others reports it to them and end
   assertEquals(harness.sent.map(({ type }) => type), ["state_hash", "state_hash"]);
 });
 
-Deno.test("a snapshot is urgent on a full disk, since writes wait for it", async () => {
+Deno.test("a snapshot in progress is marked urgent while the disk is full", async () => {
   const harness = new Harness(["n1", "n2", "n3"]);
   const { loop } = harness;
   loop.push({ kind: "take_snapshot", requestId: 1, deadlineMs: performance.now() + 60_000 });
@@ -283,7 +283,7 @@ async function aheadOfItsDisk(): Promise<Harness> {
 }
 
 // [Q-14]
-Deno.test("a clean stop writes the entries that were applied before their sync, and then records them", async () => {
+Deno.test("a clean stop persists entries that were applied before being synced, then records the applied index", async () => {
   const { loop, disk, recorded } = await aheadOfItsDisk();
   const finished = loop.finish();
   disk.finish(0);
@@ -297,7 +297,7 @@ Deno.test("a clean stop writes the entries that were applied before their sync, 
   assertEquals(recorded.at(-1), 2);
 });
 
-Deno.test("a stop writes nothing more after a write has failed", async () => {
+Deno.test("a clean stop writes nothing more once a disk write has failed", async () => {
   const { loop, disk, recorded } = await aheadOfItsDisk();
   const finished = loop.finish();
   disk.fail(0, new Error("Input/output error"));
@@ -305,7 +305,7 @@ Deno.test("a stop writes nothing more after a write has failed", async () => {
   assertEquals([disk.batches.length, recorded.includes(2)], [1, false]);
 });
 
-Deno.test("a node without a leader has turns for its housekeeping before its election timeout", async () => {
+Deno.test("a leaderless node schedules a housekeeping wake-up before its election timeout", async () => {
   const delayMs = Promise.withResolvers<number>();
   const host = hostWithClock({
     nowMs: () => 0,

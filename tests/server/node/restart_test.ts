@@ -34,25 +34,29 @@ async function writeAndStop(site: InProcessCluster): Promise<number> {
 }
 
 // [Q-13]
-Deno.test("after a clean stop a node serves all that it had, alone", heavy, async () => {
-  await using site = new InProcessCluster(STEADY);
-  await startSteady(site);
-  const revision = await writeAndStop(site);
-  for (let starts = 0; starts < 2; starts++) {
-    await site.startMember("n1");
-    const counted = await site.fetch("n1", "/v1/kv?countOnly=true&consistency=stale");
-    assertEquals(await counted.json(), { count: 3, revision });
-    await using grpc = new GrpcClient(site.url("n1"));
-    const watch = grpc.open("watch").send({ createRequest: { key: "c" } });
-    assertEquals((await watch.next())!.header!.revision, revision);
-    watch.stream.close(8);
-    await site.stop("n1");
-  }
-});
+Deno.test(
+  "after a clean stop, a node restarted without a quorum serves stale reads and watches of all its data",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(STEADY);
+    await startSteady(site);
+    const revision = await writeAndStop(site);
+    for (let starts = 0; starts < 2; starts++) {
+      await site.startMember("n1");
+      const counted = await site.fetch("n1", "/v1/kv?countOnly=true&consistency=stale");
+      assertEquals(await counted.json(), { count: 3, revision });
+      await using grpc = new GrpcClient(site.url("n1"));
+      const watch = grpc.open("watch").send({ createRequest: { key: "c" } });
+      assertEquals((await watch.next())!.header!.revision, revision);
+      watch.stream.close(8);
+      await site.stop("n1");
+    }
+  },
+);
 
 // [Q-13]
 Deno.test(
-  "a node without a record refuses until it has caught up, but names its members",
+  "a node without its applied-index file refuses stale reads until caught up, but serves members and status",
   heavy,
   async () => {
     await using site = new InProcessCluster(STEADY);
@@ -78,7 +82,7 @@ Deno.test(
   },
 );
 
-Deno.test("a new member with a custom machine shows no state before it has a leader", async () => {
+Deno.test("requireState and awaitState fail on a new custom-machine member that has no leader yet", async () => {
   using ports = new Ports();
   using files = new TemporaryDirectory();
   const hosts = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);

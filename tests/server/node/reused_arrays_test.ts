@@ -22,7 +22,7 @@ class KeepingMachine extends JournalMachine {
   }
 }
 
-Deno.test("the log keeps neither the array of a proposal nor that of a machine's own command", async () => {
+Deno.test("the log copies the payloads of proposals and maintenance commands, so callers can reuse their buffers", async () => {
   const machine = new KeepingMachine();
   const flags = { listen: "127.0.0.1:0", data: ":memory:" };
   const running = await startMachine(machine, loadNodeConfig({ flags, env: {}, file: null }));

@@ -3,7 +3,7 @@ import { restMsAfter } from "@raftkv/storage/internal";
 import { createSnapshotPause } from "../../../server/node/snapshot_pause.ts";
 import { hostWithClock } from "../../support/host.ts";
 
-Deno.test("short slices of a snapshot share one rest, which is as long as theirs together", async () => {
+Deno.test("createSnapshotPause combines short slices of work into one pause sized for their total time", async () => {
   const rests: number[] = [];
   const pause = createSnapshotPause(hostWithClock({
     setTimer(delayMs, ring) {

@@ -25,7 +25,7 @@ Deno.test("a node with a log restarts under the id in its directory, whatever th
   }
 });
 
-Deno.test("a node without a log bootstraps only if it has no cluster to ask", () => {
+Deno.test("chooseStartMode picks bootstrap for a node without a log only if it has no cluster to join or rejoin", () => {
   const cases = [
     [EMPTY, {}, "bootstrap"],
     [EMPTY, LISTED, "bootstrap"],
@@ -42,7 +42,7 @@ Deno.test("a node without a log bootstraps only if it has no cluster to ask", ()
   }
 });
 
-Deno.test("settings that contradict a directory without a log have no mode", () => {
+Deno.test("chooseStartMode throws if the flags contradict a directory that has no log", () => {
   assertThrows(() => modeOf(JOINING, LISTED), DirectoryUnusableError, "begins a new one");
   assertThrows(() => modeOf(JOINING, {}, false), TypeError, "without a port");
   const moved = { ...LISTED, advertise: "http://127.0.0.1:3" };

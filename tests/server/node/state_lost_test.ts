@@ -53,7 +53,7 @@ const STATE_LOST = [503, {
   health: "false",
 }];
 
-Deno.test("a node that lost its state is not healthy, and refuses to read its empty store", () =>
+Deno.test("a node whose snapshots are all corrupt reports state_lost and refuses stale reads", () =>
   withoutState(async (options) => {
     await using kv = await RaftKV.open(options);
     assertEquals(await healthOf(kv.node), STATE_LOST);
@@ -69,7 +69,7 @@ Deno.test("a node that lost its state is not healthy, and refuses to read its em
     }
   }));
 
-Deno.test("a node with a custom machine refuses to read its initial state", () =>
+Deno.test("a custom machine whose snapshots are all corrupt refuses queries instead of serving its initial state", () =>
   withoutState(async (options) => {
     const counter = defineStateMachine({
       initial: () => 0,

@@ -35,7 +35,7 @@ Deno.test("a node whose newest snapshot does not load starts from the older one"
   assertEquals(snapshotsIn(site.path("n1")), before);
 });
 
-Deno.test("a snapshot of a later release is refused, and is no damage", async () => {
+Deno.test("a snapshot in a newer format fails with UnsupportedFormatError and is not reported as damaged", async () => {
   await using site = new InProcessCluster();
   await writeTwoSnapshots(site);
   await rewriteNewest(site.path("n1"), (state) => state.with(4, 99));
@@ -46,7 +46,7 @@ Deno.test("a snapshot of a later release is refused, and is no damage", async ()
   assert(stdout.includes("later release") && !/damaged/i.test(stdout), stdout);
 });
 
-Deno.test("a node keeps no snapshot that would not load, and serves on", async () => {
+Deno.test("a node discards a new snapshot that fails verification and keeps serving", async () => {
   await using site = new InProcessCluster();
   let isFaulty = true;
   const machine = new KvStateMachine();
@@ -74,7 +74,7 @@ Deno.test("a node keeps no snapshot that would not load, and serves on", async (
   assertEquals(await takeSnapshot(node), 200);
 });
 
-Deno.test("a node without a snapshot that loads gets one from its leader", async () => {
+Deno.test("a follower with no loadable snapshot restores its state from the leader", async () => {
   await using site = new InProcessCluster();
   const leader = await site.start();
   await putAndSave(site, leader);
@@ -89,7 +89,7 @@ Deno.test("a node without a snapshot that loads gets one from its leader", async
   assert(site.events.some((event) => event.kind === "damaged" && event.isStateLost));
 });
 
-Deno.test("a node that receives a snapshot that does not load asks for a later one", async () => {
+Deno.test("a node that receives an unloadable snapshot reports it and catches up from a later one", async () => {
   await using site = new InProcessCluster();
   const machine = new KvStateMachine();
   const snapshot = machine.snapshot.bind(machine);
@@ -105,7 +105,7 @@ Deno.test("a node that receives a snapshot that does not load asks for a later o
   assertStringIncludes(errorsOf(site.events), "Cannot install a snapshot");
 });
 
-Deno.test("the snapshots of another state machine are sound, and not for the store", async () => {
+Deno.test("a snapshot of a different state machine is refused at startup but passes wal verify", async () => {
   await using site = new InProcessCluster();
   await writeTwoSnapshots(site);
   const counter = defineStateMachine({

@@ -26,7 +26,7 @@ function effectsOf(ready: Ready, machine: StateMachine<unknown> = new KvStateMac
   return effects;
 }
 
-Deno.test("the version rises before its entry is written or sent, and with a snapshot's state", () => {
+Deno.test("VersionGate raises the minimum versions when a set_version entry is about to be written or sent, or is applied", () => {
   assertEquals(effectsOf(WRITTEN), RAISED);
   const message = {
     type: "append_request" as const,
@@ -41,13 +41,13 @@ Deno.test("the version rises before its entry is written or sent, and with a sna
   assertEquals(effectsOf(NOTHING, machine), RAISED);
 });
 
-Deno.test("other commands, and the same bytes for another machine, raise nothing", () => {
+Deno.test("VersionGate ignores other commands, and set_version bytes meant for a custom machine", () => {
   const payload = encodeCommand({ kind: "maintain", compactRevision: 3 });
   assertEquals(effectsOf({ ...NOTHING, persist: batchOf([{ ...ENTRY, payload }]) }), []);
   assertEquals(effectsOf(WRITTEN, new JournalMachine()), []);
 });
 
-Deno.test("a node that restarts refuses older peers before it has applied its log", () => {
+Deno.test("VersionGate derives the minimum peer version from the stored state version before the log is applied", () => {
   for (const [stateVersion, peerVersion] of [[3, 4], [4, 5], [5, 6]] as const) {
     const parts = { store: { stateVersion }, machine: new KvStateMachine() };
     assertEquals(new VersionGate(parts, () => {}).peerVersionMin, peerVersion);

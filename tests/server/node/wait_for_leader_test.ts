@@ -31,13 +31,13 @@ async function wait(knownAtMs: number): Promise<{ requests: number; endMs: numbe
 }
 
 // [T-4]
-Deno.test("a former leader asks the members at once, and again after a pause", async () => {
+Deno.test("waitForNewLeader polls the members at once, and again after a pause if one still follows the old leader", async () => {
   assertEquals(await wait(0), { requests: 1, endMs: ROUND_MS });
   assertEquals(await wait(PAUSE_MS), { requests: 2, endMs: PAUSE_MS + 2 * ROUND_MS });
 });
 
 // [T-4]
-Deno.test("a member that never learns of the new leader is asked after each pause until the time is up", async () => {
+Deno.test("waitForNewLeader polls until its deadline if a member never learns of the new leader", async () => {
   const { requests, endMs } = await wait(Infinity);
   assertEquals(endMs, TIMEOUT_MS);
   assertEquals(requests, Math.ceil(TIMEOUT_MS / (PAUSE_MS + ROUND_MS)));

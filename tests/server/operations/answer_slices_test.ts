@@ -53,7 +53,7 @@ const committed = (results: readonly OperationResult[]): TxnResponse => (
   { kind: "committed", revision: 9, succeeded: true, results }
 );
 
-Deno.test("a page, a transaction and a deletion are written some values at a time", () => {
+Deno.test("large list, transaction and delete responses are serialized a few values per step", () => {
   const size = LIMITS.valueBytesMax;
   for (
     const [count, sizeBytes, most] of [[2, size, 1], [64, 32_768, 8], [2_000, 1_000, 250]] as const
@@ -80,7 +80,7 @@ Deno.test("a page, a transaction and a deletion are written some values at a tim
   }
 });
 
-Deno.test("a long string is escaped in pieces, wherever they end", () => {
+Deno.test("a long string is JSON-escaped in chunks, correctly at any chunk boundary", () => {
   for (let shift = 0; shift < 10; shift++) {
     const text = "a".repeat(shift) + "\ufeff😀é\n".repeat(30_000);
     let json = getJson({ ...new Pen().record(0, 0), value: new TextEncoder().encode(text) }, 9);
@@ -90,7 +90,7 @@ Deno.test("a long string is escaped in pieces, wherever they end", () => {
   }
 });
 
-Deno.test("an answer that is short is there at once", () => {
+Deno.test("startText returns a small response synchronously and a large one in chunks", () => {
   const isThere = (text: ChunkedText) => typeof text === "string";
   const page = { cursor: null, revision: 9 };
   assertEquals(isThere(startText(listJson(new Pen().records(100, 1_000), page))), true);
@@ -100,7 +100,7 @@ Deno.test("an answer that is short is there at once", () => {
   );
 });
 
-Deno.test("a large page goes out over HTTP as one that was written at once would", async () => {
+Deno.test("large list, transaction and delete responses arrive complete over HTTP", async () => {
   const { put, request } = appUnderTest();
   const value = "v".repeat(900_000);
   for (const key of ["a", "b"]) await put(`/v1/kv/${key}`, JSON.stringify({ value }));
@@ -120,7 +120,7 @@ Deno.test("a large page goes out over HTTP as one that was written at once would
   assertEquals((await deleted.json()).prevKvs.length, 2);
 });
 
-Deno.test("others have their turns while a large page is written", async () => {
+Deno.test("serializing a large list response yields to the event loop", async () => {
   const { put, request } = appUnderTest();
   const value = "v".repeat(900_000);
   for (const key of ["a", "b"]) await put(`/v1/kv/${key}`, JSON.stringify({ value }));

@@ -63,7 +63,7 @@ async function storeAfter(all: readonly Write[]) {
 }
 
 Deno.test(
-  "the pages of a folder have each key or its folder once, with exact counts at any revision",
+  "the pages of /v1/folder list each key or subfolder once, with exact counts at any revision",
   heavy,
   () =>
     fc.assert(
@@ -105,20 +105,24 @@ Deno.test(
     ),
 );
 
-Deno.test("a folder and a search have the same pages in both directions", heavy, () =>
-  fc.assert(
-    fc.asyncProperty(writes, scopes, text(1, 2), fc.boolean(), async (all, scope, part, flag) => {
-      const { pages, pagesBack } = await storeAfter(all);
-      const folder = { ...scope, delimiter: part, collapse: flag };
-      assertEquals(await pagesBack("folder", folder), await pages("folder", folder));
-      const search = { ...scope, contains: part, values: flag };
-      assertEquals(await pagesBack("search", search), await pages("search", search));
-    }),
-    RUNS,
-  ));
+Deno.test(
+  "/v1/folder and /v1/search return the same pages forward and backward",
+  heavy,
+  () =>
+    fc.assert(
+      fc.asyncProperty(writes, scopes, text(1, 2), fc.boolean(), async (all, scope, part, flag) => {
+        const { pages, pagesBack } = await storeAfter(all);
+        const folder = { ...scope, delimiter: part, collapse: flag };
+        assertEquals(await pagesBack("folder", folder), await pages("folder", folder));
+        const search = { ...scope, contains: part, values: flag };
+        assertEquals(await pagesBack("search", search), await pages("search", search));
+      }),
+      RUNS,
+    ),
+);
 
 Deno.test(
-  "sizes are the sums over a list, and the largest children come first",
+  "/v1/sizes matches the sums over a plain list and returns the largest children first",
   heavy,
   () =>
     fc.assert(
@@ -163,7 +167,7 @@ Deno.test(
     ),
 );
 
-Deno.test("a folder with one child is skipped, also the one that is asked for", async () => {
+Deno.test("collapse=true skips folders with a single child, including the requested folder", async () => {
   const keys = ["/r/a/b/1", "/r/a/b/2", "/r/c/d/only", "/r/e/", "/r/e/f/1", "/r/g/1", "/r/g/2"];
   const store = await storeAfter([...keys.map((key) => [key, ""] as const), ["/r/g/2", null]]);
   const names = async (route: string, query: Query = {}) => {
@@ -180,7 +184,7 @@ Deno.test("a folder with one child is skipped, also the one that is asked for", 
   }
 });
 
-Deno.test("a preview is one short line, with the readable parts of binary data", () => {
+Deno.test("previewOf returns one short line and extracts the readable parts of binary data", () => {
   const preview = (value: string | Uint8Array) =>
     previewOf({
       key: KEY_FIRST,
@@ -198,7 +202,7 @@ Deno.test("a preview is one short line, with the readable parts of binary data",
   assertEquals(preview(new Uint8Array(1_000)), `${"00 ".repeat(12).trim()}…`);
 });
 
-Deno.test("a search finds a text that overlaps its own partial matches", () => {
+Deno.test("finderOf agrees with indexOf, including for patterns that overlap themselves", () => {
   const word = (maxLength: number) =>
     fc.string({ unit: fc.constantFrom("a", "b"), minLength: 1, maxLength, size: "max" });
   const bytesOf = (each: string) => new TextEncoder().encode(each);
@@ -212,20 +216,20 @@ Deno.test("a search finds a text that overlaps its own partial matches", () => {
   );
 });
 
-Deno.test("a search ends in time if its text nearly matches everywhere", async () => {
+Deno.test("a search finishes within its timeout for a pattern that almost matches at every position", async () => {
   const store = await storeAfter([..."abcd"].map((key) => [key, "0".repeat(1_000_000)]));
   const query = { contains: `${"0".repeat(2_000)}1`, values: true, timeout: 2_000 };
   assertEquals((await store.get("search", query)).items, []);
 });
 
-Deno.test("a page may follow a key of Deno KV that is longer than other keys", async () => {
+Deno.test("folder and search accept a startAfter longer than the normal key limit, as Deno KV keys can be", async () => {
   const store = await storeAfter([["b", ""]]);
   const startAfter = "a".repeat(3_000);
   assertEquals((await store.get("folder", { startAfter })).items.length, 1);
   assertEquals((await store.get("search", { startAfter, contains: "b" })).items.length, 1);
 });
 
-Deno.test("a difference names each key once that two lists disagree on", heavy, () =>
+Deno.test("/v1/diff lists each key that differs between two revisions once", heavy, () =>
   fc.assert(
     fc.asyncProperty(writes, scopes, revisions, async (all, { prefix, revision: one }, other) => {
       const store = await storeAfter(all);
@@ -245,7 +249,7 @@ Deno.test("a difference names each key once that two lists disagree on", heavy, 
     RUNS,
   ));
 
-Deno.test("changes come newest first, as far back as the history goes", async () => {
+Deno.test("/v1/changes lists revisions newest first, back to the compaction revision", async () => {
   const store = await storeAfter([["a", ""], ["a", ""], ["b", ""], ["a/", ""], ["a", null]]);
   await store.request("/v1/compact", { method: "POST", body: `{"revision":2}` });
   const pages = await store.pages("changes", { prefix: "a" }, "revision");
@@ -257,7 +261,7 @@ Deno.test("changes come newest first, as far back as the history goes", async ()
   ]);
 });
 
-Deno.test("a scan with a bad field says what is wrong", async () => {
+Deno.test("folder, search and diff reject invalid parameters with a specific error", async () => {
   const { request } = await storeAfter([["a", ""], ["a", ""]]);
   await request("/v1/compact", { method: "POST", body: `{"revision":2}` });
   const messages = {
@@ -275,7 +279,7 @@ Deno.test("a scan with a bad field says what is wrong", async () => {
   await assertFailure(await request("/v1/diff?from=1"), 410, "compacted", ["compactRevision"]);
 });
 
-Deno.test("a scan lets others work, and ends at its timeout or at a compaction", async () => {
+Deno.test("a long scan yields to the event loop and fails on its timeout or on a compaction", async () => {
   const { service } = appUnderTest();
   const reader = await new Promise<KvReader>((resolve, reject) =>
     service.readThen({ consistency: "stale" }, { timeoutMs: 1 }, { resolve, reject })

@@ -34,7 +34,7 @@ for (
     ["lease reads off", {}, "linearizable"],
   ] as const
 ) {
-  Deno.test(`with ${what}, each answer says what it rests on over HTTP and WebSocket`, async () => {
+  Deno.test(`with ${what}, HTTP and WebSocket responses report the consistency level actually used`, async () => {
     await using site = new InProcessCluster(IN_MEMORY);
     const node = await site.start(flags);
     const put = await fetch(`${node.url}/v1/kv/a`, { method: "PUT", body: '{"value":1}' });

@@ -64,7 +64,7 @@ function send(
   return request(path, { method, body: body ?? null, headers: { "idempotency-key": key } });
 }
 
-Deno.test("the routes that accept an Idempotency-Key are those tested here", () => {
+Deno.test("this file covers every route that accepts an Idempotency-Key", () => {
   const accepting = ROUTES.filter(({ schema }) =>
     Object.values(schema.groups).some((group) => Object.hasOwn(group, "idempotencyKey"))
   ).map(({ method, path }) =>
@@ -79,7 +79,7 @@ Deno.test("the routes that accept an Idempotency-Key are those tested here", () 
 
 for (const write of WRITES) {
   const { method, path, other } = write;
-  Deno.test(`${method} ${path} under an Idempotency-Key happens once`, async () => {
+  Deno.test(`${method} ${path} with a repeated Idempotency-Key is applied once and its response is replayed`, async () => {
     const app = await appWithData();
     const first = await send(app, write, "8e03978e-40d5-43dd");
     assertEquals([first.status, first.headers.get("idempotent-replayed")], [200, null]);
@@ -97,7 +97,7 @@ for (const write of WRITES) {
   });
 }
 
-Deno.test("a name in quotes is the name, and never a place in a session", async () => {
+Deno.test("a quoted Idempotency-Key equals its unquoted form and is never parsed as session/sequence", async () => {
   const app = await appWithData();
   const write = { method: "POST", path: "/v1/increment", body: '{"key":"n"}' };
   const isReplayed = async (key: string) =>
@@ -111,7 +111,7 @@ Deno.test("a name in quotes is the name, and never a place in a session", async 
   }
 });
 
-Deno.test("how a request is written and how long it may take are no part of it", async () => {
+Deno.test("a retry with different whitespace, URL encoding or timeout is still an idempotent replay", async () => {
   const app = await appWithData();
   const write = { method: "PUT", path: "/v1/kv/a", body: '{"value":{"b":1}}' };
   await send(app, write, "key");
@@ -119,7 +119,7 @@ Deno.test("how a request is written and how long it may take are no part of it",
   assertEquals((await send(app, again, "key")).headers.get("idempotent-replayed"), "true");
 });
 
-Deno.test("a condition that did not hold is the answer of every repetition, too", async () => {
+Deno.test("a 412 response is replayed for the same Idempotency-Key even after the condition becomes true", async () => {
   const app = await appWithData();
   const send = () =>
     app.request("/v1/kv/a", {

@@ -10,7 +10,7 @@ import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { heavy } from "../../support/heavy.ts";
 
-Deno.test("a node accepts the cursors that it makes of the longest keys", async () => {
+Deno.test("list and search accept the cursors that they return for maximum-length keys", async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   await using database = await openKv({ endpoints: [node.url], timeoutMs: 60_000 });
@@ -35,7 +35,7 @@ Deno.test("a node accepts the cursors that it makes of the longest keys", async 
   await get("/v1/search", { contains: "0n", startAfter: next });
 });
 
-Deno.test("the transaction with the largest command is applied, and is there after a restart", async () => {
+Deno.test("a transaction of the maximum request size is applied and survives a restart", async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   // The command has each of these keys twice: as the start and as the end of a range.
@@ -58,7 +58,7 @@ Deno.test("the transaction with the largest command is applied, and is there aft
   assertEquals((await site.connect(await site.start()).get("a"))?.value === value, true);
 });
 
-Deno.test("commands and results that no message holds end no node", heavy, async () => {
+Deno.test("oversized commands and results of a custom machine crash no node", heavy, async () => {
   using directory = new TemporaryDirectory();
   using ports = new Ports();
   await using owned = new AsyncDisposableStack();
@@ -86,7 +86,7 @@ Deno.test("commands and results that no message holds end no node", heavy, async
   for (const node of nodes) assertEquals(await node.query(), 4);
 });
 
-Deno.test("the list of members cannot outgrow the header of a snapshot", () => {
+Deno.test("checkMembersFit rejects additions once the member list would not fit in a snapshot header", () => {
   const members = Array.from({ length: 2_000 }, (_, at) => ({ url: `http://127.0.0.1:${at}` }));
   const one = members.slice(0, 1);
   checkMembersFit(members.slice(0, 100), one);

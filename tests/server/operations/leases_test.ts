@@ -12,7 +12,7 @@ async function post(
   return await request(path, { method: "POST", body: text });
 }
 
-Deno.test("a lease is granted, kept alive, shown with its keys, and revoked with them", async () => {
+Deno.test("a lease can be granted, kept alive and inspected, and revoking it deletes its keys", async () => {
   const app = appUnderTest();
   const granted = await post(app, "/v1/leases", { ttl: 30 });
   assertEquals(await granted.json(), { lease: "1", ttl: 30, revision: 1 });
@@ -34,7 +34,7 @@ Deno.test("a lease is granted, kept alive, shown with its keys, and revoked with
   }
 });
 
-Deno.test("a time to live on a put makes a lease for the key, in a transaction too", async () => {
+Deno.test("a put with a ttl creates a lease for its key, also in a transaction", async () => {
   const app = appUnderTest();
   const { lease } = await (await app.put("/v1/kv/a?ttl=60", '{"value":1}')).json();
   const shown = await (await app.request(`/v1/leases/${lease}`)).json();
@@ -60,7 +60,7 @@ Deno.test("leases are listed in the order of their ids, page by page", async () 
   await assertFailure(again, 409, "lease_exists");
 });
 
-Deno.test("a lease that is none, and a time that is none, are refused", async () => {
+Deno.test("invalid lease ids and TTLs are rejected", async () => {
   const app = appUnderTest();
   for (const ttl of [0, -1, 1.5, "x", null, 1_000_000_001, 1e12, true, undefined]) {
     await assertFailure(await post(app, "/v1/leases", { ttl }), 400, "invalid_body");
@@ -83,7 +83,7 @@ Deno.test("a lease that is none, and a time that is none, are refused", async ()
   await assertFailure(unknown, 404, "lease_not_found");
 });
 
-Deno.test("the remaining time of a lease falls while nobody writes", async () => {
+Deno.test("a lease's remaining TTL decreases even when there are no writes", async () => {
   await using kv = await RaftKV.open();
   const lease = await kv.lease({ ttl: 3_600 });
   await until("the time to fall", async () => (await kv.leaseTime(lease.id))!.ttl < 3_599.9);

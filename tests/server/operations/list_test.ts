@@ -15,7 +15,7 @@ async function page({ request }: AppUnderTest, query: string): Promise<ListAnswe
 
 const keysOf = (answer: ListAnswer) => answer.items.map(({ key }) => key);
 
-Deno.test("a list has its items in the order of their bytes, with values and revisions", async () => {
+Deno.test("a list returns items in byte order of their keys, with values and revisions", async () => {
   const app = await withKeys(["b", "é", "a", "B"]);
   const answer = await page(app, "");
   assertEquals(keysOf(answer), ["B", "a", "b", "é"]);
@@ -29,11 +29,11 @@ Deno.test("a list has its items in the order of their bytes, with values and rev
   assertEquals([answer.cursor, answer.revision], [null, 5]);
 });
 
-Deno.test("an empty list is a list", async () => {
+Deno.test("listing an empty store returns no items and a null cursor", async () => {
   assertEquals(await page(appUnderTest(), ""), { items: [], cursor: null, revision: 1 });
 });
 
-Deno.test("a prefix is bytes, not a path", async () => {
+Deno.test("a prefix matches bytes, not path segments", async () => {
   const app = await withKeys(["app", "app/a", "app/b", "apq", "é/1", "a b"]);
   assertEquals(keysOf(await page(app, "prefix=app")), ["app", "app/a", "app/b"]);
   assertEquals(keysOf(await page(app, "prefix=app/")), ["app/a", "app/b"]);
@@ -42,7 +42,7 @@ Deno.test("a prefix is bytes, not a path", async () => {
   assertEquals(keysOf(await page(app, "prefix=none")), []);
 });
 
-Deno.test("pages of any size join to the whole list, each key once", async () => {
+Deno.test("paging with any limit returns each key exactly once, in order", async () => {
   const keys = Array.from({ length: 23 }, (_, i) => `k/${String(i).padStart(2, "0")}`);
   const app = await withKeys(["a", ...keys, "z"]);
   for (const limit of [1, 2, 7, 22, 23, 24]) {
@@ -59,7 +59,7 @@ Deno.test("pages of any size join to the whole list, each key once", async () =>
 });
 
 Deno.test(
-  "a list shows 100 items if not told otherwise, and 1,000 at the most",
+  "a list returns 100 items by default and rejects a limit above 1,000",
   heavy,
   async () => {
     const app = await withKeys(Array.from({ length: 1_005 }, (_, i) => `k${i}`));
@@ -79,14 +79,14 @@ Deno.test("a page ends early once it holds one MiB", async () => {
   assertEquals(keysOf(second), ["k5", "k6"]);
 });
 
-Deno.test("a cursor goes on after its key even if that key is gone", async () => {
+Deno.test("a cursor resumes after its key even if that key was deleted", async () => {
   const app = await withKeys(["a", "b", "c"]);
   const { cursor } = await page(app, "limit=2");
   await app.request("/kv/b", { method: "DELETE" });
   assertEquals(keysOf(await page(app, `cursor=${cursor}`)), ["c"]);
 });
 
-Deno.test("a cursor serves its own prefix alone", async () => {
+Deno.test("a cursor used with a different prefix gets invalid_cursor", async () => {
   const app = await withKeys(["ab1", "ab2", "ab3"]);
   const { cursor } = await page(app, "prefix=ab&limit=1");
   for (const prefix of ["", "a", "ab1", "b"]) {
@@ -95,7 +95,7 @@ Deno.test("a cursor serves its own prefix alone", async () => {
   }
 });
 
-Deno.test("a list that a first release began goes on", async () => {
+Deno.test("a cursor in the version 1 format is still accepted", async () => {
   const app = await withKeys(["ab1", "ab2", "ab3", "b"]);
   // Version 1, a prefix of two bytes, the last key.
   const cursor = new TextEncoder().encode("\x01\0\x02ab1")
@@ -105,7 +105,7 @@ Deno.test("a list that a first release began goes on", async () => {
   await assertFailure(other, 400, "invalid_cursor");
 });
 
-Deno.test("a cursor that this API did not make is refused", async () => {
+Deno.test("a malformed cursor or one of an unknown version gets invalid_cursor", async () => {
   const app = await withKeys(["a", "b"]);
   const { cursor } = await page(app, "limit=1");
   const bytes = Uint8Array.fromBase64(cursor!, { alphabet: "base64url" });

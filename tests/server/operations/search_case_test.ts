@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
 
-Deno.test("a search ignores case and finds full names only on request", async () => {
+Deno.test("search ignores case only with ignoreCase, and matches across the key prefix only with wholeKey", async () => {
   await using kv = await RaftKV.open();
   const values = { "users/DB_HOST": 1, "users/77": `${"É".repeat(300)} ZOË ΟΔΟΣ Да`, "users0": 1 };
   for (const [key, value] of Object.entries(values)) await kv.put(key, value);

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { readableJsonOf } from "../../../server/operations/browse/readable_json.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
-Deno.test("a search finds and previews JSON as get shows it, and also as it is stored", async () => {
+Deno.test("search matches and previews JSON values in both their unescaped and their stored form", async () => {
   const { put, request } = appUnderTest();
   await put("/kv/near", String.raw`{"value": ["K\u00F6ln \/ \ud83d\ude00"]}`);
   await put("/kv/far", `{"value": ["${"\\u0041".repeat(5_000)}R\\u0026D"]}`);
@@ -23,7 +23,7 @@ Deno.test("a search finds and previews JSON as get shows it, and also as it is s
   assertEquals(await previews("München"), []);
 });
 
-Deno.test("any string becomes what JSON.stringify writes", () => {
+Deno.test("readableJsonOf normalizes any escaped string to the form that JSON.stringify writes", () => {
   const escape = fc.oneof(
     fc.nat(0x80),
     fc.nat(0xffff),

@@ -13,7 +13,7 @@ import { heavy } from "../../support/heavy.ts";
 
 const { OPERATION_NAMES, specOf } = api;
 
-Deno.test("no name or route is declared twice, and each is served under its name", () => {
+Deno.test("the operations table has no duplicate name or route, and matches the HTTP and WebSocket operations", () => {
   for (const suffix of ["_OPERATIONS", "_SHAPES"]) {
     const parts = Object.entries(api).filter(([name]) => name.endsWith(suffix));
     const names = parts.flatMap(([, part]) => Object.keys(part));
@@ -25,7 +25,7 @@ Deno.test("no name or route is declared twice, and each is served under its name
   assertEquals([...SOCKET_OPERATIONS.keys()], OPERATION_NAMES.filter(api.isSocketOperation));
 });
 
-Deno.test("the table has nothing that the type declarations of a package would lose", () => {
+Deno.test("the operations table contains only plain literals, which survive in generated type declarations", () => {
   const folder = new URL("../../../core/api/operations/", import.meta.url);
   for (const { name } of Deno.readDirSync(folder)) {
     const lines = Deno.readTextFileSync(new URL(name, folder)).split("\n");
@@ -38,7 +38,7 @@ Deno.test("the table has nothing that the type declarations of a package would l
   }
 });
 
-Deno.test("the node takes each field of the table, in its types, and requires the same ones", () => {
+Deno.test("request schemas accept every field of the operations table with its declared type and optionality", () => {
   const named: Record<string, Schema> = {};
   const typesOf = ({ $ref, anyOf, type = "any" }: Schema): unknown[] => {
     if (typeof $ref === "string") return typesOf(named[$ref.split("/").at(-1)!]!);
@@ -78,7 +78,7 @@ const REQUESTS = [
 ];
 
 Deno.test(
-  "each route needs the permission that the table declares, and no other",
+  "each route needs exactly the permission that the operations table declares",
   heavy,
   async () => {
     await using site = new InProcessCluster();

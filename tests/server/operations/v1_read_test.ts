@@ -24,7 +24,7 @@ async function compact({ request }: AppUnderTest, revision: unknown): Promise<Re
 
 const keysOf = (answer: ListAnswer) => answer.items.map(({ key }) => key);
 
-Deno.test("a key is read as of any revision that is kept", async () => {
+Deno.test("a key can be read at any retained revision", async () => {
   const app = appUnderTest();
   for (const value of [1, 2, 3]) await app.put("/kv/a", JSON.stringify({ value }));
   await app.request("/kv/a", { method: "DELETE" });
@@ -43,7 +43,7 @@ Deno.test("a key is read as of any revision that is kept", async () => {
   }
 });
 
-Deno.test("a compacted revision is gone, with the first that is not, and a future one is told apart", async () => {
+Deno.test("reading a compacted revision gets 410 with compactRevision, and a future one gets 400", async () => {
   const app = await withKeys(["a", "b", "c"]);
   const compacted = await (await compact(app, 3)).json();
   assertEquals(compacted, { compactRevision: 3, revision: 4 });
@@ -61,7 +61,7 @@ Deno.test("a compacted revision is gone, with the first that is not, and a futur
   assertEquals(keysOf(await jsonOf(app, "/v1/kv?revision=3")), ["a", "b"]);
 });
 
-Deno.test("compaction by hand is refused for what is gone, what is to come, and what is no revision", async () => {
+Deno.test("POST /v1/compact rejects compacted, future and malformed revisions", async () => {
   const app = await withKeys(["a", "b"]);
   await assertFailure(await compact(app, 4), 400, "future_revision");
   assertEquals((await compact(app, "2")).status, 200);
@@ -78,7 +78,7 @@ Deno.test("compaction by hand is refused for what is gone, what is to come, and 
   await assertFailure(broken, 400, "invalid_json");
 });
 
-Deno.test("a range is a prefix or goes from start to before end, in either order", async () => {
+Deno.test("a list selects by prefix or by half-open start and end, in ascending or descending order", async () => {
   const app = await withKeys(["a", "a/1", "a/2", "b", "é"]);
   const cases: [string, string[]][] = [
     ["", ["a", "a/1", "a/2", "b", "é"]],
@@ -99,7 +99,7 @@ Deno.test("a range is a prefix or goes from start to before end, in either order
   }
 });
 
-Deno.test("pages are of one revision, whatever is written or compacted short of it meanwhile", async () => {
+Deno.test("all pages of a list use the first page's revision despite writes, until that revision is compacted", async () => {
   const keys = Array.from({ length: 9 }, (_, i) => `k${i}`);
   for (const order of ["asc", "desc"]) {
     const app = await withKeys(keys);
@@ -130,7 +130,7 @@ Deno.test("pages are of one revision, whatever is written or compacted short of 
   }
 });
 
-Deno.test("a cursor serves the list it came from alone", async () => {
+Deno.test("a cursor is rejected if it is corrupted or used with different list parameters", async () => {
   const app = await withKeys(["ab1", "ab2", "ab3"]);
   const { cursor } = await jsonOf(app, "/v1/kv?prefix=ab&limit=1");
   const others = ["", "prefix=a", "prefix=ab&order=desc", "start=ab", "prefix=ab&revision=2"];
@@ -152,19 +152,19 @@ Deno.test("a cursor serves the list it came from alone", async () => {
   }
 });
 
-Deno.test("keys only: items have no value", async () => {
+Deno.test("keysOnly=true returns items without values", async () => {
   const app = await withKeys(["a"]);
   const { items } = await jsonOf(app, "/v1/kv?keysOnly=true");
   assertEquals(items, [{ key: "a", createRevision: 2, modRevision: 2, version: 1 }]);
 });
 
-Deno.test("a range of the past is counted as it was", async () => {
+Deno.test("countOnly at an old revision ignores later writes", async () => {
   const app = await withKeys(Array.from({ length: 1_200 }, (_, i) => `k${i}`));
   const { count } = await jsonOf(app, "/v1/kv?revision=1001&countOnly=true");
   assertEquals(count, 1_000);
 });
 
-Deno.test("a big range streams as lines, whole and of one revision", heavy, async () => {
+Deno.test("a large range streams completely as NDJSON at a single revision", heavy, async () => {
   const app = await withKeys(Array.from({ length: 1_500 }, (_, i) => `k${i}`));
   const answer = await app.request("/v1/kv?prefix=k", NDJSON);
   assertEquals(answer.headers.get("content-type"), "application/x-ndjson");
@@ -176,7 +176,7 @@ Deno.test("a big range streams as lines, whole and of one revision", heavy, asyn
   for (const { key, value } of lines) assertEquals(value, `of ${key}`);
 });
 
-Deno.test("a stream keeps to its limit, order, revision and range", async () => {
+Deno.test("an NDJSON list honors limit, order, revision and prefix", async () => {
   const app = await withKeys(["a", "b", "c", "d"]);
   const lines = async (query: string) =>
     (await (await app.request(`/v1/kv?${query}`, NDJSON)).text()).trimEnd().split("\n")
@@ -191,7 +191,7 @@ Deno.test("a stream keeps to its limit, order, revision and range", async () => 
   assertEquals(await lines("prefix=x"), [end(0, false)]);
 });
 
-Deno.test("a value is given as its bytes to whoever asks for bytes", async () => {
+Deno.test("Accept: application/octet-stream returns the raw value with its metadata in headers", async () => {
   const app = appUnderTest();
   await app.put("/kv/a", '{"value":{"n":1.50}}');
   const answer = await app.request("/v1/kv/a", RAW);
@@ -206,7 +206,7 @@ Deno.test("a value is given as its bytes to whoever asks for bytes", async () =>
   assertEquals((await app.request("/v1/kv/a", RAW)).headers.get("raftkv-lease"), lease);
 });
 
-Deno.test("the entity tag of a key is its last revision, and a client that holds it is sent nothing", async () => {
+Deno.test("a key's ETag is its modRevision, and a matching If-None-Match gets 304", async () => {
   const app = await withKeys(["a"]);
   const { headers } = await app.request("/v1/kv/a");
   assertEquals(headers.get("etag"), '"2"');
@@ -222,7 +222,7 @@ Deno.test("the entity tag of a key is its last revision, and a client that holds
   for (const tag of ['"3"', "2", '"22"']) assertEquals((await ask(tag)).status, 200);
 });
 
-Deno.test("a value comes as its bytes only to who names them and does not prefer JSON", async () => {
+Deno.test("a raw value is returned only if Accept names application/octet-stream and does not prefer JSON", async () => {
   const app = await withKeys(["a"]);
   const typeFor = async (accept: string) =>
     (await app.request("/v1/kv/a", { headers: { accept } })).headers.get("content-type");
@@ -236,7 +236,7 @@ Deno.test("a value comes as its bytes only to who names them and does not prefer
   }
 });
 
-Deno.test("what is asked for badly is refused by name", async () => {
+Deno.test("invalid read parameters get invalid_argument, and invalid keys get invalid_key", async () => {
   const app = await withKeys(["a"]);
   const lists = [
     "prefix=a&start=a",

@@ -16,7 +16,7 @@ function write(app: AppUnderTest, path: string, init: RequestInit): Promise<Resp
   return app.request(path, { method: "PUT", body: '{"value":1}', ...init });
 }
 
-Deno.test("a put answers where the key stands, its entity tag, and what was there if asked", async () => {
+Deno.test("PUT returns the key's revisions and ETag, and the previous value with prevKv=true", async () => {
   const app = appUnderTest();
   const first = await write(app, "/v1/kv/a?prevKv=true", {});
   assertEquals([first.status, first.headers.get("etag")], [200, '"2"']);
@@ -27,14 +27,14 @@ Deno.test("a put answers where the key stands, its entity tag, and what was ther
   assertEquals(prevKv, { key: "a", value: 1, createRevision: 2, modRevision: 2, version: 1 });
 });
 
-Deno.test("a header that is refused is called what it is called over HTTP", async () => {
+Deno.test("the error for an invalid If-Match header uses the HTTP header's name", async () => {
   const app = appUnderTest();
   const refused = await write(app, "/v1/kv/a", { headers: { "if-match": "12" } });
   const { error } = await assertFailure(refused, 400, "invalid_argument");
   assertEquals(error.message, "The header If-Match must be * or revisions in quotes, 64 at most.");
 });
 
-Deno.test("bytes come back as they were sent, whatever they are", async () => {
+Deno.test("arbitrary binary values round-trip, and one over 1 MiB gets 413", async () => {
   const app = appUnderTest();
   const body = Uint8Array.from({ length: 256 }, (_, i) => i);
   const headers = { "content-type": "application/octet-stream" };
@@ -49,7 +49,7 @@ Deno.test("bytes come back as they were sent, whatever they are", async () => {
   await assertFailure(tooLarge, 413, "value_too_large");
 });
 
-Deno.test("a part of a value, and a compressed one, are refused", async () => {
+Deno.test("a PUT with Content-Range or Content-Encoding: gzip is rejected", async () => {
   const app = appUnderTest();
   for (const path of ["/kv/a", "/v1/kv/a", "/v1/key?key=a"]) {
     const range = await write(app, path, { headers: { "content-range": "bytes 0-4/10" } });
@@ -62,7 +62,7 @@ Deno.test("a part of a value, and a compressed one, are refused", async () => {
   assertEquals(plain.status, 200);
 });
 
-Deno.test("one client alone gets the value that is taken out", async () => {
+Deno.test("DELETE with prevKv=true returns the value only to the first caller", async () => {
   const app = appUnderTest();
   await write(app, "/v1/kv/job", { body: '{"value":"work"}' });
   const take = async () =>
@@ -73,7 +73,7 @@ Deno.test("one client alone gets the value that is taken out", async () => {
   assertEquals([second.deleted, second.prevKv], [0, null]);
 });
 
-Deno.test("a prefix or range is deleted at one revision, never everything by accident", async () => {
+Deno.test("a range delete takes one revision and requires an explicit prefix or range", async () => {
   const app = appUnderTest();
   for (const key of ["a", "b/1", "b/2", "c", "d"]) await write(app, `/v1/kv/${key}`, {});
   const remove = (query: string) => app.request(`/v1/kv?${query}`, { method: "DELETE" });
@@ -92,7 +92,7 @@ Deno.test("a prefix or range is deleted at one revision, never everything by acc
   assertEquals(await (await remove("prefix=")).json(), { deleted: 2, revision: 9 });
 });
 
-Deno.test("a range of more keys than one commit deletes is left whole", async () => {
+Deno.test("a range delete of more than 4,096 keys fails with range_too_large and deletes nothing", async () => {
   const app = appUnderTest();
   for (let from = 0; from < 4_097; from += 128) {
     const count = Math.min(128, 4_097 - from);
@@ -107,7 +107,7 @@ Deno.test("a range of more keys than one commit deletes is left whole", async ()
   assertEquals((await (await remove()).json()).deleted, 4_096);
 });
 
-Deno.test("a transaction takes one branch, and answers for each of its operations", async () => {
+Deno.test("a transaction runs one branch and returns a response for each of its operations", async () => {
   const app = appUnderTest();
   const body = {
     compare: [{ key: "lock", target: "version", result: "=", value: 0 }],
@@ -166,7 +166,7 @@ Deno.test("values in a transaction keep every digit, and may be bytes", async ()
   assertEquals(succeeded, true);
 });
 
-Deno.test("an increment is exact over JSON, as number or text, to the last of 64 bits", async () => {
+Deno.test("increment is exact across the int64 range, with the delta as a JSON number or string", async () => {
   const app = appUnderTest();
   const add = async (fields: string) =>
     await (await post(app, "/v1/increment", `{"key":"n"${fields}}`)).json();
@@ -215,7 +215,7 @@ Deno.test("an increment is exact over JSON, as number or text, to the last of 64
   );
 });
 
-Deno.test("a repeated write gets the first answer; the same number for another request is told apart", async () => {
+Deno.test("a repeated session sequence number replays the first response, or gets 422 for a different request", async () => {
   const app = appUnderTest();
   const { session } = await (await post(app, "/sessions", "")).json();
   const headers = { "idempotency-key": `${session}/1` };
@@ -227,7 +227,7 @@ Deno.test("a repeated write gets the first answer; the same number for another r
   await assertFailure(await write(app, "/v1/kv/a", { headers }), 422, "idempotency_key_reused");
 });
 
-Deno.test("a transaction that writes a key twice is told which, wherever it does", async () => {
+Deno.test("the error for a transaction that may write a key twice names the key, also for nested writes and ranges", async () => {
   const app = appUnderTest();
   const put = (key: string) => ({ put: { key, value: 1 } });
   const cases: [unknown[], string][] = [
@@ -244,7 +244,7 @@ Deno.test("a transaction that writes a key twice is told which, wherever it does
   }
 });
 
-Deno.test("a transaction that breaks a rule is refused by the rule's name, with nothing changed", async () => {
+Deno.test("an invalid transaction gets the specific error code and proposes nothing", async () => {
   const app = appUnderTest();
   const get = { get: { key: "a" } };
   const put = { put: { key: "a", value: 1 } };

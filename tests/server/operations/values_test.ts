@@ -13,7 +13,7 @@ async function echo(value: string): Promise<string> {
   return text.slice(from, text.indexOf(',"createRevision"'));
 }
 
-Deno.test("values come back digit for digit, however little a double holds", async () => {
+Deno.test("JSON values round-trip verbatim, including numbers that a double cannot represent", async () => {
   const values = [
     "12345678901234567890",
     "1e400",
@@ -42,13 +42,13 @@ Deno.test("white space between tokens is not kept", async () => {
   assertEquals(await echo(value), '{"a":[1,2," x : { y "],"b":{}}');
 });
 
-Deno.test("text comes back character for character", async () => {
+Deno.test("strings round-trip exactly, including Unicode and control characters", async () => {
   for (const text of ["", "RaftKV", "é日😀", "\ufeffmark", '\0\n"\\/', "\u2028", "</script>"]) {
     assertEquals(JSON.parse(await echo(JSON.stringify(text))), text);
   }
 });
 
-Deno.test("the last of several values counts, be it text or not", async () => {
+Deno.test("the last of several duplicate value fields in a body wins", async () => {
   assertEquals(await echo('1,"value":[ 2 ]'), "[2]");
   assertEquals(await echo('[1],"value":"two"'), '"two"');
   assertEquals(await echo('"one","val\\u0075e":2'), "2");
@@ -66,12 +66,12 @@ Deno.test("strings are stored as text, other JSON as JSON", async () => {
   assertEquals(stored, [["text", "1"], ["json", "1"]]);
 });
 
-Deno.test("a byte order mark before the body is passed over", async () => {
+Deno.test("a byte order mark before the body is ignored", async () => {
   const { put } = appUnderTest();
   assertEquals((await put("/kv/k", '\ufeff{"value":1}')).status, 200);
 });
 
-Deno.test("a value nests as deep as the limit and no deeper", async () => {
+Deno.test("a value nested to the depth limit is accepted, and a deeper one is rejected", async () => {
   const nested = (depth: number) => "[".repeat(depth) + "]".repeat(depth);
   assertEquals(await echo(nested(VALUE_DEPTH_MAX)), nested(VALUE_DEPTH_MAX));
   const { service, put } = appUnderTest();
@@ -83,7 +83,7 @@ Deno.test("a value nests as deep as the limit and no deeper", async () => {
   assertEquals(service.proposals, []);
 });
 
-Deno.test("a value is as large as the limit and no larger, counted in the bytes that are stored", async () => {
+Deno.test("the value size limit counts stored bytes, and one byte more gets 413", async () => {
   const { service, put } = appUnderTest();
   const max = LIMITS.valueBytesMax;
   const accepted = [

@@ -75,13 +75,13 @@ class Desk {
 
 const STALE = { consistency: "stale" } as const;
 
-Deno.test("a stale read without a bound sends no request, and its age is unknown at first", () => {
+Deno.test("an unbounded stale read does not contact the leader and initially reports no staleness", () => {
   const desk = new Desk();
   assertEquals(desk.read(STALE).end, { revision: 1, served: { consistency: "stale" } });
   assertEquals(desk.asked, []);
 });
 
-Deno.test("reads wait after a long response, and no longer than their timeout", async () => {
+Deno.test("reads queue behind a slow response and fail with overloaded once their timeout passes", async () => {
   const desk = new Desk();
   desk.responseMs = 60;
   const reads = [desk.read(STALE), desk.read(STALE), desk.read(STALE)];
@@ -98,7 +98,7 @@ Deno.test("a stale read returns the time since the last read index", () => {
   assertEquals(desk.read(STALE).end.served, { consistency: "stale", stalenessMs: 250 });
 });
 
-Deno.test("a stale read with a bound is served at once while the state is new enough", () => {
+Deno.test("a read with maxStalenessMs is served locally within the bound and asks the leader otherwise", () => {
   const desk = new Desk();
   const bounded = { ...STALE, maxStalenessMs: 300 };
   const first = desk.read(bounded);
@@ -112,7 +112,7 @@ Deno.test("a stale read with a bound is served at once while the state is new en
   assertEquals([desk.read(bounded).end, desk.asked.length], [{}, 1]);
 });
 
-Deno.test("the age counts from the request to the leader, not from its response", () => {
+Deno.test("staleness is measured from when the read index was requested, not from the leader's response", () => {
   const desk = new Desk();
   desk.read({ consistency: "linearizable" });
   const { settle } = desk.asked.shift()!;
@@ -122,7 +122,7 @@ Deno.test("the age counts from the request to the leader, not from its response"
   assertEquals(desk.read(STALE).end.served?.stalenessMs, 400);
 });
 
-Deno.test("a stale read fails with too_stale without a leader; other errors stay as they are", async () => {
+Deno.test("a read with maxStalenessMs turns no_leader and timeout into too_stale, but keeps stopping", async () => {
   for (const code of ["no_leader", "timeout", "stopping"] as const) {
     const desk = new Desk();
     const { settled } = desk.read({ ...STALE, maxStalenessMs: 300 });
@@ -131,7 +131,7 @@ Deno.test("a stale read fails with too_stale without a leader; other errors stay
   }
 });
 
-Deno.test("a node that lost its state refuses stale reads, but not those with a read index", async () => {
+Deno.test("a node that lost its state rejects local stale reads, but a bounded stale read still asks the leader", async () => {
   const desk = new Desk();
   desk.isStateLost = true;
   assertEquals((await desk.read(STALE).settled).code, "no_leader");
@@ -177,7 +177,7 @@ for (const consistency of ["stale", "linearizable"] as const) {
   });
 }
 
-Deno.test("a read fails with revision_not_reached after its time limit", async () => {
+Deno.test("a read whose minRevision is not reached in time fails with revision_not_reached", async () => {
   const desk = new Desk();
   const { settled } = desk.read({ ...STALE, minRevision: 2 }, { timeoutMs: 1 });
   assertEquals((await settled).code, "revision_not_reached");

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { FakeService } from "../fake_service.ts";
 
-Deno.test("a node whose disk is nearly full is healthy, and its answer says so", () => {
+Deno.test("a node whose disk is nearly full stays healthy and reports shortOfRoom", () => {
   const { replica, reports } = new FakeService();
   const answers = [true, false].map((isShortOfRoom) => {
     replica.isShortOfRoom = isShortOfRoom;

@@ -72,7 +72,7 @@ async function nextOf(session: ReturnType<Node["open"]>): Promise<number | strin
   return notice.kind === "events" ? notice.messages[0]!.length : notice.kind;
 }
 
-Deno.test("a write wakes many watches in slices, and progress waits for all their events", async () => {
+Deno.test("a write wakes many watches incrementally, and catchUp yields all their events", async () => {
   const node = new Node();
   const session = node.open({ count: MANY });
   let asleep = 0;
@@ -83,7 +83,7 @@ Deno.test("a write wakes many watches in slices, and progress waits for all thei
   assertEquals([notices.length, node.builds, node.events.waitingCount], [MANY, 1, MANY]);
 });
 
-Deno.test("a watch that is still to be woken reports no progress beyond its event", async () => {
+Deno.test("a watch that has not been woken yet reports no progress past its pending event", async () => {
   const node = new Node();
   const session = node.open({ count: MANY });
   let told: number[] = [];
@@ -93,7 +93,7 @@ Deno.test("a watch that is still to be woken reports no progress beyond its even
   await Array.fromAsync(session.catchUp());
 });
 
-Deno.test("a session with many watches ends them in slices", async () => {
+Deno.test("closing a session with many watches removes them incrementally", async () => {
   const node = new Node();
   node.open({ count: MANY }).close();
   assert(node.events.waitingCount > MANY / 2);
@@ -101,7 +101,7 @@ Deno.test("a session with many watches ends them in slices", async () => {
   assertEquals(node.events.sessions.size, 0);
 });
 
-Deno.test("permissions are checked again in slices, and a denied watch is told so", async () => {
+Deno.test("recheck verifies watch permissions incrementally and sends denied to a watch that lost access", async () => {
   const node = new Node();
   const session = node.open({ count: MANY });
   let checks = 0;
@@ -112,7 +112,7 @@ Deno.test("permissions are checked again in slices, and a denied watch is told s
   assertEquals(await notice, "denied");
 });
 
-Deno.test("a large revision is built once for all sessions", async () => {
+Deno.test("the message for a large revision is built once and shared by all watch sessions", async () => {
   const node = new Node();
   await node.fill();
   const sessions = Array.from({ length: 8 }, () => node.open());
@@ -122,7 +122,7 @@ Deno.test("a large revision is built once for all sessions", async () => {
   assertEquals(node.builds, 1);
 });
 
-Deno.test("a watch that is up to date outlives a compaction, and one that is behind does not", async () => {
+Deno.test("an up-to-date watch survives a compaction, while a lagging one gets compacted", async () => {
   const node = new Node();
   await node.fill();
   const [reading, waiting] = [node.open(), node.open()];
@@ -141,7 +141,7 @@ Deno.test("a watch that is up to date outlives a compaction, and one that is beh
   assertEquals(node.events.history.viewCount, 0);
 });
 
-Deno.test("a client that does not read holds few views, and those for a limited time", async () => {
+Deno.test("a watcher that does not read pins only a bounded number of history views, for a limited time", async () => {
   const node = new Node();
   const session = node.open();
   await node.put("other");
@@ -157,7 +157,7 @@ Deno.test("a client that does not read holds few views, and those for a limited 
   assertEquals([history.viewCount, await nextOf(session)], [0, "compacted"]);
 });
 
-Deno.test("only a watch that is behind gets several revisions in one notice", async () => {
+Deno.test("only a lagging watch gets several revisions batched in one notification", async () => {
   const node = new Node();
   const current = node.open({ isBatched: true });
   for (let count = 0; count < 3; count++) await node.put("k");
@@ -192,7 +192,7 @@ Deno.test("watches that resume together share one pass over the history", async 
   assert(reads < 2 * node.events.revision, `${reads} revisions were read`);
 });
 
-Deno.test("watches of one scope share the proof that they may resume, until the next compaction", async () => {
+Deno.test("quietSpanOf shares one cached result among watches of the same range until the next compaction", async () => {
   const node = new Node();
   const [first, second] = node.open({ count: 2 }).watches.values();
   const span = await node.events.quietSpanOf(first!);
@@ -201,7 +201,7 @@ Deno.test("watches of one scope share the proof that they may resume, until the 
   assertEquals((await node.events.quietSpanOf(second!)).after, node.events.compactRevision);
 });
 
-Deno.test("a quiet watch ends when its token has expired", async () => {
+Deno.test("an idle watch is denied once its caller is no longer authorized", async () => {
   const node = new Node();
   const notice = nextOf(node.open());
   Object.defineProperty(node.guard, "isEnforced", { value: true });
@@ -209,7 +209,7 @@ Deno.test("a quiet watch ends when its token has expired", async () => {
   assertEquals(await notice, "denied");
 });
 
-Deno.test("revisions age after a quarter of the time for which the history keeps them", async () => {
+Deno.test("agingRevision advances once revisions are older than a quarter of the history retention time", async () => {
   const node = new Node();
   for (const key of "abc") await node.put(key);
   node.advance(60_000);

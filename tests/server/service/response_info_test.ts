@@ -18,7 +18,7 @@ Deno.test("the timings of a write on the leader add up to the total", () => {
   ]);
 });
 
-Deno.test("the timings of a forwarded write are those of the leader and of the network", () => {
+Deno.test("the timings of a forwarded write include the leader's spans and a forward span", () => {
   const trace = {
     arrivedAtMs: 101,
     forwarded: { to: n2, atMs: 102 },
@@ -33,7 +33,7 @@ Deno.test("the timings of a forwarded write are those of the leader and of the n
   ]);
 });
 
-Deno.test("Server-Timing has the timings, with any node id", () => {
+Deno.test("serverTiming formats spans as a Server-Timing header and escapes node ids", () => {
   const spans = [
     { name: "quorum", ms: 0.12345 },
     { name: "peer", ms: -0.0001, node: 'n"ü' as NodeId },
@@ -41,7 +41,7 @@ Deno.test("Server-Timing has the timings, with any node id", () => {
   assertEquals(serverTiming(spans), 'quorum;dur=0.123, peer;desc="n%22%C3%BC";dur=0.000');
 });
 
-Deno.test("messages have details only of unusual responses", () => {
+Deno.test("servedField is empty for a plain linearizable response and otherwise includes staleness or timings", () => {
   const spans = [{ name: "total", ms: 1 }];
   assertEquals(
     [undefined, {}, { consistency: "linearizable" } as const, { spans }].map(servedField),
@@ -53,7 +53,7 @@ Deno.test("messages have details only of unusual responses", () => {
   );
 });
 
-Deno.test("responses of every format have the details", async () => {
+Deno.test("JSON, raw, 304 and NDJSON responses carry the consistency, staleness and Server-Timing headers", async () => {
   const { service, request, put } = appUnderTest();
   await put("/v1/kv/a", '{"value":1}');
   service.served = { consistency: "stale", stalenessMs: 12.3, spans: [{ name: "total", ms: 1 }] };
@@ -80,7 +80,7 @@ Deno.test("responses of every format have the details", async () => {
   }
 });
 
-Deno.test("every response names node, cluster, leader, term and revision", async () => {
+Deno.test("success and error responses carry the node, cluster, leader, term and revision headers", async () => {
   const { request, put } = appUnderTest();
   const names = ["node", "cluster", "leader", "term", "revision"];
   const expected = ["n1", "test-cluster", "n2", "7", "2"];
@@ -90,7 +90,7 @@ Deno.test("every response names node, cluster, leader, term and revision", async
   }
 });
 
-Deno.test("the node receives the consistency that a read asks for", async () => {
+Deno.test("the consistency, maxStaleness and minRevision query parameters are passed to the read service", async () => {
   const { service, request } = appUnderTest();
   await request("/v1/kv/a?consistency=lease");
   await request("/v1/kv?consistency=stale&maxStaleness=2s&minRevision=7");
@@ -102,7 +102,7 @@ Deno.test("the node receives the consistency that a read asks for", async () => 
   ]);
 });
 
-Deno.test("an invalid consistency is refused", async () => {
+Deno.test("invalid maxStaleness, minRevision and explain parameters get 400 invalid_argument", async () => {
   const { service, request } = appUnderTest();
   const queries = [
     "maxStaleness=2s",

@@ -8,7 +8,7 @@ import { takeAllWindows } from "../flow/take_windows.ts";
 import { ManualClock } from "../../support/host.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
-Deno.test("a change of the auth settings is decided after one read, and proposed only if needed", async () => {
+Deno.test("POST /v1/auth does one linearizable read and proposes only if a setting changes", async () => {
   for (const [audit, kinds] of [[false, []], [true, ["auth"]]] as const) {
     const { service, request } = appUnderTest();
     const response = await request("/v1/auth", { method: "POST", body: JSON.stringify({ audit }) });
@@ -18,7 +18,7 @@ Deno.test("a change of the auth settings is decided after one read, and proposed
   }
 });
 
-Deno.test("a read that waits for a window is refused if its caller loses the permission meanwhile", async () => {
+Deno.test("a read waiting for response memory is rejected if its caller loses access meanwhile", async () => {
   const { service, put, request } = appUnderTest();
   await put("/v1/kv/a", JSON.stringify({ value: "v".repeat(200_000) }));
   const clock = new ManualClock();

@@ -13,7 +13,7 @@ class IdleSocket implements Pick<ClientSocket, "bufferedBytes" | "send"> {
   }
 }
 
-Deno.test("who is told that a client is behind is told when it no longer is, without asking", async () => {
+Deno.test("Outgoing calls onDrained by itself after onCongested once the socket's buffer empties", async () => {
   const socket = new IdleSocket();
   const told: string[] = [];
   const drained = Promise.withResolvers<void>();

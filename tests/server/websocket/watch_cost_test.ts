@@ -11,7 +11,7 @@ import { turnsUntil, WatchingClient } from "./watching_client.ts";
 
 const VALUE = '{"value":1}';
 
-Deno.test("the index finds the ranges that a look at each finds", () => {
+Deno.test("RangeIndex finds the same ranges as a linear scan", () => {
   const key = fc.stringMatching(/^[a-c]{0,3}$/).map((text) => text as Key);
   const range = fc.record({ start: key, end: fc.option(key), isDeleted: fc.boolean() });
   fc.assert(fc.property(fc.array(range, { size: "medium" }), fc.array(key), (ranges, keys) => {
@@ -27,7 +27,7 @@ Deno.test("the index finds the ranges that a look at each finds", () => {
   }));
 });
 
-Deno.test("the index yields each item once, whatever is deleted between its pages", () => {
+Deno.test("RangeIndex yields each item once, even if items are deleted between pages", () => {
   const starts = fc.array(fc.stringMatching(/^[a-c]{0,2}$/), { size: "medium" });
   fc.assert(fc.property(starts, fc.constantFrom(null, ["d" as Key]), (starts, keys) => {
     const index = new RangeIndex<number>(Math.random);
@@ -53,7 +53,7 @@ Deno.test("a write wakes no WebSocket watch of another prefix", async () => {
   assertEquals([client.messages.map(({ watch }) => watch), woken], [[42], 1]);
 });
 
-Deno.test("an HTTP watch reads no revision of other keys, and outlives their compaction", async () => {
+Deno.test("an HTTP watch skips revisions of other keys and survives their compaction", async () => {
   const { service: { events }, put, request } = appUnderTest();
   const read: number[] = [];
   const eventsOf = events.history.events.bind(events.history);

@@ -51,7 +51,7 @@ function received({ id, client }: Subject): number[] {
 
 for (let seed = 1; seed <= 20; seed++) {
   Deno.test(
-    `watches beside each other each get all, once and in order (seed ${seed})`,
+    `concurrent watches each get all their events exactly once and in order (seed ${seed})`,
     heavy,
     async () => {
       const random = pcg32(BigInt(seed));
@@ -92,7 +92,7 @@ for (let seed = 1; seed <= 20; seed++) {
   );
 }
 
-Deno.test("many watches that begin in one turn all get what comes next", async () => {
+Deno.test("1,000 identical watches opened at once share one subscription and all get the next event", async () => {
   const service = new FakeService();
   using client = new WatchingClient(service);
   for (let id = 0; id < 1_000; id++) client.watch(id, { prefix: "" });
@@ -102,7 +102,7 @@ Deno.test("many watches that begin in one turn all get what comes next", async (
   assertEquals(service.events.waitingCount, 1, "The node reads them as one");
 });
 
-Deno.test("the watches of a socket that are up to date share the order of revisions", async () => {
+Deno.test("events of different up-to-date watches on one socket arrive in revision order", async () => {
   const random = pcg32(1n);
   const service = new FakeService();
   using _ = spendBudget();
@@ -124,7 +124,7 @@ Deno.test("the watches of a socket that are up to date share the order of revisi
   assertEquals(client.messages.map(({ revision }) => revision), revisions);
 });
 
-Deno.test("watches may begin and end while an event waits for the rest of their like", async () => {
+Deno.test("watches can be added and cancelled while an event is only partly delivered to identical watches", async () => {
   const service = new FakeService();
   using client = new WatchingClient(service);
   for (let id = 0; id < 200; id++) client.watch(id, { key: "a" });

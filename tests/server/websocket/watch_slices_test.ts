@@ -97,7 +97,7 @@ async function deleteThousands(service: FakeService): Promise<number> {
 }
 
 for (const accept of ["text/event-stream", "application/x-ndjson"]) {
-  Deno.test(`a stream of ${accept} builds one message of thousands of deletions in slices`, async () => {
+  Deno.test(`an HTTP watch as ${accept} builds one message for thousands of deletions incrementally`, async () => {
     const { service, request } = appUnderTest();
     const revision = await deleteThousands(service);
     using _ = spendBudget();
@@ -121,7 +121,7 @@ function summaryOf({ messages }: WatchingClient): (string | number[])[] {
 }
 
 for (const start of ["the present", "the past"]) {
-  Deno.test(`sockets that watch from ${start} share thousands of deletions, some in a slice`, async () => {
+  Deno.test(`WebSocket watches starting in ${start} share one incremental read of a revision with thousands of deletions`, async () => {
     const { service } = appUnderTest();
     await putThousands(service);
     const revision = service.events.revision + 1;
@@ -139,7 +139,7 @@ for (const start of ["the present", "the past"]) {
   });
 }
 
-Deno.test("no slice sends a large revision to two watches of a socket", async () => {
+Deno.test("a large revision is sent to at most one watch of a socket per scheduler time slice", async () => {
   const { service } = appUnderTest();
   const revision = await deleteThousands(service);
   using _ = spendBudget();
@@ -151,7 +151,7 @@ Deno.test("no slice sends a large revision to two watches of a socket", async ()
   assertEquals([...counts].slice(0, 5), [0, 1, 2, 3, 4]);
 });
 
-Deno.test("a socket that is not read gets no message, and holds up no other", async () => {
+Deno.test("a congested socket gets no more watch events until it drains, and does not delay other sockets", async () => {
   const { service } = appUnderTest();
   const revision = await deleteThousands(service);
   using slow = new WatchingClient(service);
@@ -169,7 +169,7 @@ Deno.test("a socket that is not read gets no message, and holds up no other", as
 
 for (const isCompacted of [false, true]) {
   const meanwhile = isCompacted ? "is compacted" : "is built";
-  Deno.test(`a watch that is cancelled while its revision ${meanwhile} leaves its id to another`, async () => {
+  Deno.test(`the id of a watch cancelled while its revision ${meanwhile} can be reused without receiving old events`, async () => {
     const { service, put } = appUnderTest();
     const revision = await deleteThousands(service);
     using _ = spendBudget();
@@ -186,7 +186,7 @@ for (const isCompacted of [false, true]) {
   });
 }
 
-Deno.test("no slice of a message writes two large values", () => {
+Deno.test("eventsMessage serializes at most one large value per step", () => {
   const record = (version: number): KvRecord => ({
     key: "k" as Key,
     value: new Uint8Array(LIMITS.valueBytesMax).fill(97),
@@ -222,30 +222,34 @@ Deno.test("no slice of a message writes two large values", () => {
   assertEquals(versions, [[3, 2], [5, 4]]);
 });
 
-Deno.test("no bookmark tells of a revision whose message is still being made", heavy, async () => {
-  const { service } = appUnderTest();
-  const revision = await deleteThousands(service);
-  const clock = new ManualClock();
-  service.host = { ...service.host, clock };
-  using _ = spendBudget();
-  using meter = new Meter(service);
-  using client = new WatchingClient(service);
-  client.watch(1, { ...EVERYTHING, revision, bookmark: "100ms" });
-  await turnsUntil(() => meter.midway === 1);
-  clock.advance(100);
-  await turnsUntil(() => client.messages.length === 2);
-  clock.advance(100);
-  await turnsUntil(() => client.messages.length === 3);
-  assertEquals(client.messages.map(({ type, revision }) => [type, revision]), [
-    ["bookmark", revision - 1],
-    ["events", revision],
-    ["bookmark", revision],
-  ]);
-  client.watches.end();
-  assertEquals(clock.timerCount, 0);
-});
+Deno.test(
+  "a bookmark does not report a revision whose events message is still being built",
+  heavy,
+  async () => {
+    const { service } = appUnderTest();
+    const revision = await deleteThousands(service);
+    const clock = new ManualClock();
+    service.host = { ...service.host, clock };
+    using _ = spendBudget();
+    using meter = new Meter(service);
+    using client = new WatchingClient(service);
+    client.watch(1, { ...EVERYTHING, revision, bookmark: "100ms" });
+    await turnsUntil(() => meter.midway === 1);
+    clock.advance(100);
+    await turnsUntil(() => client.messages.length === 2);
+    clock.advance(100);
+    await turnsUntil(() => client.messages.length === 3);
+    assertEquals(client.messages.map(({ type, revision }) => [type, revision]), [
+      ["bookmark", revision - 1],
+      ["events", revision],
+      ["bookmark", revision],
+    ]);
+    client.watches.end();
+    assertEquals(clock.timerCount, 0);
+  },
+);
 
-Deno.test("an HTTP watch of the past gets no part of a revision that is compacted while it is read", async () => {
+Deno.test("an HTTP watch from an old revision gets compacted, not partial events, if compaction happens mid-read", async () => {
   const { service, request } = appUnderTest();
   const revision = await deleteThousands(service);
   using _ = spendBudget();
@@ -258,7 +262,7 @@ Deno.test("an HTTP watch of the past gets no part of a revision that is compacte
   assertEquals(await text, `{"type":"bookmark","revision":${revision - 1}}\n${compacted}\n`);
 });
 
-Deno.test("a revision that is compacted while it is read reaches a watch that was up to date whole, and no other in part", async () => {
+Deno.test("a revision compacted mid-read reaches an up-to-date watch in full, and no watch gets only part of it", async () => {
   const { service } = appUnderTest();
   await putThousands(service);
   using _ = spendBudget();
@@ -278,7 +282,7 @@ Deno.test("a revision that is compacted while it is read reaches a watch that wa
   );
 });
 
-Deno.test("a socket that is behind is told once that a revision was compacted while it was read", async () => {
+Deno.test("a lagging WebSocket watch gets a single compacted message if its revision is compacted mid-read", async () => {
   const { service } = appUnderTest();
   const revision = await deleteThousands(service);
   using _ = spendBudget();

@@ -17,7 +17,7 @@ async function goesOn({ url, connections }: NodeUnderTest, clients: number): Pro
   while (connections.size > clients + 1) await client.ask({ op: "ping" });
 }
 
-Deno.test("a frame that is not text ends the socket", () =>
+Deno.test("a binary frame closes the socket with 1003", () =>
   withNode(async (subject) => {
     using raw = await RawSocket.open(subject.url);
     await raw.frame(0x82, new Uint8Array([1, 2, 3]));
@@ -25,7 +25,7 @@ Deno.test("a frame that is not text ends the socket", () =>
     await goesOn(subject, 0);
   }));
 
-Deno.test("a frame that is not UTF-8 ends the socket", () =>
+Deno.test("a text frame with invalid UTF-8 closes the socket", () =>
   withNode(async (subject) => {
     using raw = await RawSocket.open(subject.url);
     await raw.frame(0x81, new Uint8Array([0x22, 0xff, 0x22]));
@@ -36,7 +36,7 @@ Deno.test("a frame that is not UTF-8 ends the socket", () =>
   }));
 
 Deno.test(
-  "a frame as large as the limit is served, and a larger one ends the socket",
+  "a frame at the size limit is served, and a larger one closes the socket",
   () =>
     withNode(async (subject) => {
       const max = LIMITS.requestBytesMax;
@@ -67,7 +67,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a message in fragments without end is cut off at the limit", () =>
+Deno.test("an endlessly fragmented message closes the socket with 1009", () =>
   withNode(async (subject) => {
     using raw = await RawSocket.open(subject.url);
     const fragment = new Uint8Array(65_536).fill(0x20);
@@ -79,7 +79,7 @@ Deno.test("a message in fragments without end is cut off at the limit", () =>
   }));
 
 Deno.test(
-  "a client that asks and never reads is refused, then left, and costs the node no memory",
+  "a client that floods requests and never reads causes only a bounded number of reads and bounded memory",
   () =>
     withNode(async (subject) => {
       const { url, service } = subject;
@@ -99,7 +99,7 @@ Deno.test(
     }, { limits: { ...WEBSOCKET_LIMITS, unreadBytesMax: 8_388_608, unreadMsMax: 1_000 } }),
 );
 
-Deno.test("a client that stops in the middle of its answers is not waited for", () =>
+Deno.test("a client that stops reading its responses is disconnected after unreadMsMax", () =>
   withNode(async (subject) => {
     await using other = await connect(subject.url);
     resultOf(await other.ask({ op: "put", key: "big", value: "v".repeat(100_000) }));
@@ -120,7 +120,7 @@ async function isLeft({ connections }: NodeUnderTest, clients: number): Promise<
 }
 
 Deno.test(
-  "a thousand reads at once are answered, or refused before they cost a gigabyte",
+  "1,000 concurrent reads of 1 MB are each served or rejected as overloaded, within bounded memory",
   () =>
     withNode(async (subject) => {
       await using client = await connect(subject.url);
@@ -144,7 +144,7 @@ Deno.test(
 );
 
 Deno.test(
-  "more requests than may be under way are refused, and nothing is done for them",
+  "requests beyond the in-flight limit fail with overloaded and are not applied",
   () =>
     withNode(async (subject) => {
       const { url, service } = subject;
@@ -167,7 +167,7 @@ Deno.test(
 );
 
 Deno.test(
-  "an id that is in use is refused, and the request that has it is answered",
+  "a duplicate in-flight request id is rejected, and the original request still succeeds",
   () =>
     withNode(async (subject) => {
       await using client = await connect(subject.url);
@@ -181,7 +181,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a client that leaves in the middle of a transaction leaves it whole", () =>
+Deno.test("a transaction is applied fully or not at all when its client disconnects", () =>
   withNode(async (subject) => {
     const { url, service } = subject;
     const client = await connect(url);
@@ -200,7 +200,7 @@ Deno.test("a client that leaves in the middle of a transaction leaves it whole",
     assertEquals(service.proposals.length, count / 100 + 1);
   }));
 
-Deno.test("frames against the protocol end the socket, not the node", () =>
+Deno.test("frames that violate the WebSocket protocol close the socket, and the node keeps serving", () =>
   withNode(async (subject) => {
     const frames: [number, Uint8Array][] = [
       // A continuation of nothing, reserved bits, a reserved opcode, a fragmented ping, one too long.
@@ -222,7 +222,7 @@ Deno.test("frames against the protocol end the socket, not the node", () =>
     await goesOn(subject, 0);
   }));
 
-Deno.test("a ping of the protocol is answered", () =>
+Deno.test("a socket still closes normally with 1000 after a ping frame", () =>
   withNode(async ({ url }) => {
     using raw = await RawSocket.open(url);
     await raw.frame(0x89, utf8("hi"));
@@ -230,7 +230,7 @@ Deno.test("a ping of the protocol is answered", () =>
     assertEquals(await raw.closeCode(), 1000);
   }));
 
-Deno.test("a client from which no sign of life comes is let go", () =>
+Deno.test("a client that responds to no ping is disconnected after the idle timeout", () =>
   withNode(async (subject) => {
     using raw = await RawSocket.open(subject.url);
     // It answers no ping, and may not notice a farewell either.

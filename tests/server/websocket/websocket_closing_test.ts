@@ -36,7 +36,7 @@ async function acceptedBy({ listener }: NodeUnderTest, request: string): Promise
   return text.slice(0, text.indexOf("\r\n\r\n") + 2);
 }
 
-Deno.test("a socket gets the sub-protocol of the node if the client offers it", () =>
+Deno.test("the handshake selects the raftkv.v1 subprotocol only if the client offers it", () =>
   withNode(async (node) => {
     const offers = [
       "raftkv.v1",
@@ -55,7 +55,7 @@ Deno.test("a socket gets the sub-protocol of the node if the client offers it", 
     assertEquals(head.includes("Sec-WebSocket-Protocol"), false);
   }));
 
-Deno.test("a request for a socket that the node cannot open fails with the reason", () =>
+Deno.test("a handshake with a bad subprotocol, version or key gets 400 with the reason", () =>
   withNode(async (node) => {
     const wrong = {
       "Sec-WebSocket-Protocol: x": "Use raftkv.v1",
@@ -124,7 +124,7 @@ Deno.test("a node that has not joined its cluster yet closes sockets with 1013",
   assertEquals(await failed, "stopped");
 });
 
-Deno.test("the document names each code with which a node closes", () => {
+Deno.test("docs/websocket.md lists every close code that a node uses", () => {
   const text = Deno.readTextFileSync(new URL("../../../docs/websocket.md", import.meta.url));
   const [, section = ""] = text.split("\n## Closing\n");
   const codes = [...section.matchAll(/^\| `(\d+)`/gm)].map(([, code]) => code);

@@ -49,7 +49,7 @@ class Sleeper implements ClientSocket {
   resume(): void {}
 }
 
-Deno.test("all who leave answers unread are bounded together, and who reads is served", async () => {
+Deno.test("unread responses are bounded across all clients, and a client that reads is still served", async () => {
   const connections = new WebSocketConnections(new FakeService(), {
     limits: { ...WEBSOCKET_LIMITS, unreadBytesMax: 64_000_000 },
     allUnreadBytesMax: ALL_MAX,
@@ -86,7 +86,7 @@ Deno.test("all who leave answers unread are bounded together, and who reads is s
   connections.close();
 });
 
-Deno.test("beside clients that read nothing, one that is behind for a moment is not refused", async () => {
+Deno.test("a briefly lagging client is not rejected when a stalled client has used up the shared buffer limit", async () => {
   const connections = new WebSocketConnections(new FakeService(), {
     allUnreadBytesMax: ALL_MAX,
     onInternalError: (thrown) => {
@@ -114,7 +114,7 @@ Deno.test("beside clients that read nothing, one that is behind for a moment is 
   connections.close();
 });
 
-Deno.test("large answers that are still being written count as unread", async () => {
+Deno.test("large responses that are still being serialized count toward the limit on unread bytes", async () => {
   const connections = new WebSocketConnections(new FakeService(), {
     allUnreadBytesMax: 1_000_000,
     onInternalError: (thrown) => {

@@ -12,9 +12,10 @@ function tableUnder(heading: string): string[][] {
   return rows.slice(2).map((row) => row.split("|").slice(1, -1).map((cell) => cell.trim()));
 }
 
-Deno.test("what the document says the node answers is what it answers", () => replay(DOCUMENT, 7));
+Deno.test("a node's responses match the example exchanges in docs/websocket.md", () =>
+  replay(DOCUMENT, 7));
 
-Deno.test("the node answers keys, leases, watches and invalid messages as recorded", () =>
+Deno.test("a node's responses for keys, leases, watches and invalid messages match transcript.txt", () =>
   replay(Deno.readTextFileSync(new URL("transcript.txt", import.meta.url)), 37));
 
 /** Sends the lines that begin with `→`, and expects the `count` lines that begin with `←`. */
@@ -51,7 +52,7 @@ async function replay(transcript: string, count: number): Promise<void> {
   });
 }
 
-Deno.test("the reference has the op of each route, and the document the other operations", async () => {
+Deno.test("/reference shows the WebSocket op of each route, and docs/websocket.md lists the socket-only ops", async () => {
   const expected = [...OPERATION_NAMES.filter(isSocketOperation), "watch" as const].map((op) => {
     const { method, path } = specOf(op);
     return `${op} ${method.toLowerCase()} ${path}`;

@@ -15,7 +15,7 @@ const LARGE = `[${"1,".repeat(400_000)}1]`;
 /** Frames of which a call within a call for each would be more than fits on a stack. */
 const FLOOD = 10_000;
 
-Deno.test("frames are read in their order, however large one is", () =>
+Deno.test("small frames are processed in order behind large ones", () =>
   withNode(async ({ url, service }) => {
     await using client = await connect(url);
     client.send(`{"id":1,"op":"put","key":"large","value":${LARGE}}`);
@@ -31,7 +31,7 @@ Deno.test("frames are read in their order, however large one is", () =>
     assertEquals(service.proposals.length, 3);
   }));
 
-Deno.test("a request of too many parts is refused under its own id", () =>
+Deno.test("an oversized request in a batch is rejected under its own id, while the other request succeeds", () =>
   withNode(async ({ url, service }) => {
     await using client = await connect(url);
     const many = `[${"{},".repeat(5_000)}{}]`;
@@ -47,7 +47,7 @@ Deno.test("a request of too many parts is refused under its own id", () =>
     assertEquals(service.proposals.length, 1);
   }));
 
-Deno.test("many large writes at once are each answered, and the socket stays", () =>
+Deno.test("many concurrent large writes each get a response, and the socket stays open", () =>
   withNode(async ({ url }) => {
     await using client = await connect(url);
     const ids = Array.from({ length: 12 }, (_, at) => at + 1);
@@ -57,7 +57,7 @@ Deno.test("many large writes at once are each answered, and the socket stays", (
     assertEquals(answered.toSorted((a, b) => Number(a) - Number(b)), ids);
   }, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 4_000_000 } }));
 
-Deno.test("a client that sends faster than the node parses is slowed down", () =>
+Deno.test("large frames sent faster than the node parses them all get responses, in order", () =>
   withNode(async ({ url }) => {
     await using client = await connect(url);
     for (let id = 0; id < 8; id++) {
@@ -66,7 +66,7 @@ Deno.test("a client that sends faster than the node parses is slowed down", () =
     for (let id = 0; id < 8; id++) assertEquals((await client.next()).id, id);
   }, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 1_000_000 } }));
 
-Deno.test("a node without memory for a large frame serves small ones", () =>
+Deno.test("a large frame beyond the memory budget closes its socket with 1013, and small requests still work", () =>
   withNode(async ({ url, service }) => {
     service.budget = new ByteBudget(LARGE.length, systemHost.clock);
     await using client = await connect(url);
@@ -93,7 +93,7 @@ function incomingWith(options: Partial<IncomingOptions>): Incoming {
   });
 }
 
-Deno.test("what waits is let go with its client", async () => {
+Deno.test("Incoming.end drops queued frames and releases their memory budget", async () => {
   const read: unknown[] = [];
   const budget = new ByteBudget(1_000_000, systemHost.clock);
   const incoming = incomingWith({ budget, onMessage: (message) => read.push(message) });
@@ -105,7 +105,7 @@ Deno.test("what waits is let go with its client", async () => {
   assertEquals([budget.maybeTake(1_000_000), budget.maybeTake(1)], [true, false]);
 });
 
-Deno.test("a large frame waits for the budget, and later frames keep their order", async () => {
+Deno.test("a large frame waits for memory budget, and later frames keep their order", async () => {
   const read: unknown[] = [];
   const clock = new ManualClock();
   const budget = new ByteBudget(4 * LARGE.length, clock);
@@ -120,7 +120,7 @@ Deno.test("a large frame waits for the budget, and later frames keep their order
 });
 
 for (const outcome of ["gets its memory", "has waited too long"]) {
-  Deno.test(`a frame that ${outcome} after its client has gone holds nothing`, async () => {
+  Deno.test(`a queued frame that ${outcome} after its client disconnected is dropped and leaks no budget`, async () => {
     const clock = new ManualClock();
     const budget = new ByteBudget(4 * LARGE.length, clock);
     const read: unknown[] = [];
@@ -135,7 +135,7 @@ for (const outcome of ["gets its memory", "has waited too long"]) {
   });
 }
 
-Deno.test("frames without anything in them count while they wait", () => {
+Deno.test("empty frames count toward the size of the incoming queue", () => {
   const incoming = incomingWith({});
   incoming.push(`{"value":${LARGE}}`);
   const before = incoming.waitingUnits;
@@ -144,7 +144,7 @@ Deno.test("frames without anything in them count while they wait", () => {
   incoming.end();
 });
 
-Deno.test("a flood of small frames behind a large one is read to its end", async () => {
+Deno.test("10,000 small frames queued behind a large one are all processed", async () => {
   let count = 0;
   const { promise, resolve } = Promise.withResolvers<void>();
   const incoming = incomingWith({ onMessage: () => count++, onDrained: resolve });

@@ -3,7 +3,7 @@ import { ApiError } from "@raftkv/core/api";
 import type { Key, KvRecord } from "@raftkv/core/kv";
 import { connect, open, resultOf, withNode } from "../ws_client.ts";
 
-Deno.test("a node says who it is and what it takes before anything else", () =>
+Deno.test("the first message is a hello with the node's identity, leader, revision and limits", () =>
   withNode(async ({ url }) => {
     await using client = open(url);
     const { type, protocol, clusterId, nodeId, leaderId, leaderUrl, term, revision, limits } =
@@ -14,7 +14,7 @@ Deno.test("a node says who it is and what it takes before anything else", () =>
     assertEquals(client.socket.protocol, "raftkv.v1");
   }));
 
-Deno.test("every operation is answered as over HTTP", () =>
+Deno.test("WebSocket operations return the same results and errors as their HTTP routes", () =>
   withNode(async ({ url, service }) => {
     await using client = await connect(url);
     const same = async (message: Record<string, unknown>, path: string, init: RequestInit = {}) => {
@@ -57,7 +57,7 @@ Deno.test("every operation is answered as over HTTP", () =>
   }));
 
 Deno.test(
-  "a large answer that cannot be written is a failure of its request",
+  "an error while serializing a large response fails only that request, with the code internal",
   () =>
     withNode(async ({ url, service, internalErrors }) => {
       await using client = await connect(url);
@@ -84,7 +84,7 @@ Deno.test(
 );
 
 Deno.test(
-  "large answers are written side by side, few at a time, and each comes whole",
+  "at most four large responses are serialized incrementally at once, and all arrive complete",
   () =>
     withNode(async ({ url }) => {
       await using client = await connect(url);
@@ -110,7 +110,7 @@ Deno.test(
     }),
 );
 
-Deno.test("writes carry their conditions, and tell what became of them", () =>
+Deno.test("conditional puts, delete, increment, txn and deleteRange return their results over WebSocket", () =>
   withNode(async ({ url }) => {
     await using client = await connect(url);
     const put = (fields: Record<string, unknown>) =>
@@ -136,7 +136,7 @@ Deno.test("writes carry their conditions, and tell what became of them", () =>
     assertEquals((await client.ask({ op: "deleteRange" })).error.code, "invalid_argument");
   }));
 
-Deno.test("a repetition under the same name is answered, and marked, as the first", () =>
+Deno.test("a request repeated with the same idempotencyKey returns the first result, marked as replayed", () =>
   withNode(async ({ url }) => {
     await using client = await connect(url);
     const { session } = resultOf(await client.ask({ op: "openSession" }));
@@ -149,7 +149,7 @@ Deno.test("a repetition under the same name is answered, and marked, as the firs
     }
   }));
 
-Deno.test("values keep every digit, one in a frame or several", () =>
+Deno.test("JSON numbers keep every digit in single and batched requests", () =>
   withNode(async ({ url }) => {
     await using client = await connect(url);
     const values = [
@@ -174,7 +174,7 @@ Deno.test("values keep every digit, one in a frame or several", () =>
     assert((await (await fetch(`${url}/v1/kv/t`)).text()).includes(values[0]!));
   }));
 
-Deno.test("requests that come together are answered together, each under its id", () =>
+Deno.test("batched requests get batched responses, each with its request's id", () =>
   withNode(async (subject) => {
     await using client = await connect(subject.url);
     const ids = Array.from({ length: 500 }, (_, at) => at);
@@ -190,7 +190,7 @@ Deno.test("requests that come together are answered together, each under its id"
     assert(client.frames.count - before < ids.length / 2);
   }));
 
-Deno.test("what is no request is refused by name, and the socket goes on", () =>
+Deno.test("a malformed request gets a specific error code, and the socket stays usable", () =>
   withNode(async ({ url, service }) => {
     await using client = await connect(url);
     const cases: [string, number | null, string][] = [
@@ -235,7 +235,7 @@ Deno.test("what is no request is refused by name, and the socket goes on", () =>
     resultOf(await client.ask({ op: "ping" }));
   }));
 
-Deno.test("what the node fails with comes as the failure table says", () =>
+Deno.test("an ApiError is sent with its code, message, retryable flag and outcome", () =>
   withNode(async ({ url, service }) => {
     await using client = await connect(url);
     service.failure = new ApiError(
@@ -252,7 +252,7 @@ Deno.test("what the node fails with comes as the failure table says", () =>
     });
   }));
 
-Deno.test("of what nobody foresaw the client learns nothing and the operator all", () =>
+Deno.test("an unexpected error is hidden from the client as internal and passed to onInternalError", () =>
   withNode(async (subject) => {
     await using client = await connect(subject.url);
     subject.service.failure = new Error("Cannot open /secret/path");
@@ -261,7 +261,7 @@ Deno.test("of what nobody foresaw the client learns nothing and the operator all
     assertEquals(subject.internalErrors, [subject.service.failure]);
   }, { internalErrors: 1 }));
 
-Deno.test("a node that stops says so to each client", () =>
+Deno.test("a stopping node closes client sockets with 1012", () =>
   withNode(async ({ url, connections }) => {
     const client = await connect(url);
     connections.close();

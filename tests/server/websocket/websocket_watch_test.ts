@@ -27,98 +27,113 @@ function rules(
     }));
 }
 
-rules("several watches of one socket tell each what it watches", async ({ watcher, writer }) => {
-  const a = resultOf(await watcher.ask({ op: "watch", id: 1, prefix: "a", prevKv: true }));
-  assertEquals(a, { watch: 1, revision: 2 });
-  resultOf(await watcher.ask({ op: "watch", id: 2, key: "b" }));
-  await put(writer, "a1");
-  await put(writer, "b");
-  await put(writer, "c");
-  resultOf(
-    await writer.ask({
-      op: "txn",
-      id: 7,
-      success: [{ put: { key: "b", value: 2 } }, {
-        delete: { key: "a1" },
-      }],
-    }),
-  );
-  const kv = { key: "a1", value: 1, createRevision: 2, modRevision: 2, version: 1 };
-  assertEquals(await watcher.next(), {
-    watch: 1,
-    type: "events",
-    revision: 2,
-    events: [{ type: "put", kv, prevKv: null }],
-  });
-  const { watch, revision, events } = await watcher.next();
-  assertEquals([watch, revision, events[0].kv.key], [2, 3, "b"]);
-  const last = [await watcher.next(), await watcher.next()];
-  last.sort((one, other) => one.watch - other.watch);
-  assertEquals(last[0].events, [{ type: "delete", key: "a1", prevKv: kv }]);
-  assertEquals([last[1].watch, last[1].revision], [2, 5]);
-});
+rules(
+  "several watches on one socket each get only the events for their own keys",
+  async ({ watcher, writer }) => {
+    const a = resultOf(await watcher.ask({ op: "watch", id: 1, prefix: "a", prevKv: true }));
+    assertEquals(a, { watch: 1, revision: 2 });
+    resultOf(await watcher.ask({ op: "watch", id: 2, key: "b" }));
+    await put(writer, "a1");
+    await put(writer, "b");
+    await put(writer, "c");
+    resultOf(
+      await writer.ask({
+        op: "txn",
+        id: 7,
+        success: [{ put: { key: "b", value: 2 } }, {
+          delete: { key: "a1" },
+        }],
+      }),
+    );
+    const kv = { key: "a1", value: 1, createRevision: 2, modRevision: 2, version: 1 };
+    assertEquals(await watcher.next(), {
+      watch: 1,
+      type: "events",
+      revision: 2,
+      events: [{ type: "put", kv, prevKv: null }],
+    });
+    const { watch, revision, events } = await watcher.next();
+    assertEquals([watch, revision, events[0].kv.key], [2, 3, "b"]);
+    const last = [await watcher.next(), await watcher.next()];
+    last.sort((one, other) => one.watch - other.watch);
+    assertEquals(last[0].events, [{ type: "delete", key: "a1", prevKv: kv }]);
+    assertEquals([last[1].watch, last[1].revision], [2, 5]);
+  },
+);
 
-rules("a watch from a past revision tells the past first, then the present", async (of) => {
-  const { watcher, writer } = of;
-  for (let n = 0; n < 500; n++) await put(writer, n % 2 === 0 ? "even" : "odd", n);
-  const { revision } = resultOf(
-    await watcher.ask({ op: "watch", id: 1, key: "even", revision: 2 }),
-  );
-  assertEquals(revision, 2);
-  for (let n = 0; n < 500; n += 2) {
+rules(
+  "a watch from an old revision replays the history and then delivers live events",
+  async (of) => {
+    const { watcher, writer } = of;
+    for (let n = 0; n < 500; n++) await put(writer, n % 2 === 0 ? "even" : "odd", n);
+    const { revision } = resultOf(
+      await watcher.ask({ op: "watch", id: 1, key: "even", revision: 2 }),
+    );
+    assertEquals(revision, 2);
+    for (let n = 0; n < 500; n += 2) {
+      const message = await watcher.next();
+      assertEquals([message.revision, message.events[0].kv.value], [n + 2, n]);
+    }
+    await put(writer, "odd");
+    await put(writer, "even", "now");
     const message = await watcher.next();
-    assertEquals([message.revision, message.events[0].kv.value], [n + 2, n]);
-  }
-  await put(writer, "odd");
-  await put(writer, "even", "now");
-  const message = await watcher.next();
-  assertEquals([message.revision, message.events[0].kv.value], [503, "now"]);
-});
+    assertEquals([message.revision, message.events[0].kv.value], [503, "now"]);
+  },
+);
 
-rules("a cancelled watch tells nothing more, and can be cancelled again", async (of) => {
-  const { watcher, writer } = of;
-  resultOf(await watcher.ask({ op: "watch", id: 1, prefix: "" }));
-  const busy = await watcher.ask({ op: "watch", id: 1, prefix: "" });
-  assertEquals(busy.error.code, "invalid_argument");
-  assertEquals(resultOf(await watcher.ask({ op: "cancel", id: 2, watch: 1 })), {
-    watch: 1,
-    canceled: true,
-  });
-  await put(writer, "a");
-  assertEquals(resultOf(await watcher.ask({ op: "cancel", id: 3, watch: 1 })).canceled, false);
-  // Its id is free again.
-  resultOf(await watcher.ask({ op: "watch", id: 1, prefix: "", revision: 2 }));
-  assertEquals((await watcher.next()).revision, 2);
-});
+rules(
+  "a cancelled watch delivers no more events, a second cancel is harmless, and its id is reusable",
+  async (of) => {
+    const { watcher, writer } = of;
+    resultOf(await watcher.ask({ op: "watch", id: 1, prefix: "" }));
+    const busy = await watcher.ask({ op: "watch", id: 1, prefix: "" });
+    assertEquals(busy.error.code, "invalid_argument");
+    assertEquals(resultOf(await watcher.ask({ op: "cancel", id: 2, watch: 1 })), {
+      watch: 1,
+      canceled: true,
+    });
+    await put(writer, "a");
+    assertEquals(resultOf(await watcher.ask({ op: "cancel", id: 3, watch: 1 })).canceled, false);
+    // Its id is free again.
+    resultOf(await watcher.ask({ op: "watch", id: 1, prefix: "", revision: 2 }));
+    assertEquals((await watcher.next()).revision, 2);
+  },
+);
 
-rules("bookmarks say how far a quiet watch has been told, each for itself", async (of) => {
-  const { watcher, writer } = of;
-  resultOf(await watcher.ask({ op: "watch", id: 1, key: "a", bookmark: "1ms" }));
-  watcher.send({ op: "watch", id: 2, key: "a", revision: 50, bookmark: "1ms" });
-  // On a busy machine a bookmark of the first may be due before that is answered.
-  let message = await watcher.next();
-  while (message.watch === 1) message = await watcher.next();
-  assertEquals(message.id, 2);
-  for (const key of ["b", "c"]) await put(writer, key);
-  message = await watcher.next();
-  while (message.revision !== 3) {
-    assertEquals([message.watch, message.type], [1, "bookmark"]);
+rules(
+  "an idle watch gets bookmarks with the current revision, while a watch of a future revision gets none",
+  async (of) => {
+    const { watcher, writer } = of;
+    resultOf(await watcher.ask({ op: "watch", id: 1, key: "a", bookmark: "1ms" }));
+    watcher.send({ op: "watch", id: 2, key: "a", revision: 50, bookmark: "1ms" });
+    // On a busy machine a bookmark of the first may be due before that is answered.
+    let message = await watcher.next();
+    while (message.watch === 1) message = await watcher.next();
+    assertEquals(message.id, 2);
+    for (const key of ["b", "c"]) await put(writer, key);
     message = await watcher.next();
-  }
-  assertEquals(message, { watch: 1, type: "bookmark", revision: 3 });
-});
+    while (message.revision !== 3) {
+      assertEquals([message.watch, message.type], [1, "bookmark"]);
+      message = await watcher.next();
+    }
+    assertEquals(message, { watch: 1, type: "bookmark", revision: 3 });
+  },
+);
 
-rules("what was compacted before it was told is said to be, and ends the watch", async (of) => {
-  const { watcher, writer } = of;
-  for (let n = 0; n < 5; n++) await put(writer, "a", n);
-  resultOf(await writer.ask({ op: "compact", id: 1, revision: 4 }));
-  const { error } = await watcher.ask({ op: "watch", id: 1, key: "a", revision: 4 });
-  assertEquals([error.code, error.compactRevision], ["compacted", 4]);
-  resultOf(await watcher.ask({ op: "watch", id: 1, key: "a", revision: 5 }));
-  assertEquals((await watcher.next()).revision, 5);
-});
+rules(
+  "a watch from a compacted revision fails with compacted and the compactRevision",
+  async (of) => {
+    const { watcher, writer } = of;
+    for (let n = 0; n < 5; n++) await put(writer, "a", n);
+    resultOf(await writer.ask({ op: "compact", id: 1, revision: 4 }));
+    const { error } = await watcher.ask({ op: "watch", id: 1, key: "a", revision: 4 });
+    assertEquals([error.code, error.compactRevision], ["compacted", 4]);
+    resultOf(await watcher.ask({ op: "watch", id: 1, key: "a", revision: 5 }));
+    assertEquals((await watcher.next()).revision, 5);
+  },
+);
 
-rules("only puts, or only deletions, if asked", async ({ watcher, writer }) => {
+rules("the only option filters a watch to puts or to deletes", async ({ watcher, writer }) => {
   await put(writer, "a");
   resultOf(await writer.ask({ op: "delete", id: 1, key: "a" }));
   for (const [only, revision] of [["put", 2], ["delete", 3]] as const) {
@@ -129,7 +144,7 @@ rules("only puts, or only deletions, if asked", async ({ watcher, writer }) => {
   }
 });
 
-Deno.test("a watch that is not read holds no memory, misses nothing and catches up", () =>
+Deno.test("an unread watch buffers a bounded amount and later delivers every event", () =>
   withNode(async (subject) => {
     const { url, connections } = subject;
     await using writer = await connect(url);
@@ -154,7 +169,7 @@ Deno.test("a watch that is not read holds no memory, misses nothing and catches 
     }
   }));
 
-Deno.test("a socket has so many watches and no more, also if they are asked for at once", () =>
+Deno.test("watches beyond watchesMax per socket fail with overloaded, even when requested in one batch", () =>
   withNode(async (of) => {
     const { url, connections } = of;
     await using client = await connect(url);
@@ -170,7 +185,7 @@ Deno.test("a socket has so many watches and no more, also if they are asked for 
     assertEquals(connections.watchCount, 3);
   }, { limits: { ...WEBSOCKET_LIMITS, watchesMax: 3 } }));
 
-Deno.test("a client that leaves takes its watches along", () =>
+Deno.test("a client's watches are removed when it disconnects", () =>
   withNode(async ({ url, connections }) => {
     const client = await connect(url);
     for (let id = 0; id < 20; id++) client.send({ id, op: "watch", key: "a" });
@@ -181,7 +196,7 @@ Deno.test("a client that leaves takes its watches along", () =>
     assertEquals(connections.watchCount, 0);
   }));
 
-rules("a watch can be cancelled before it has begun", async ({ watcher, writer }) => {
+rules("a watch can be cancelled in the same batch that creates it", async ({ watcher, writer }) => {
   watcher.send([{ id: 1, op: "watch", prefix: "" }, { id: 2, op: "cancel", watch: 1 }]);
   const answers = [await watcher.next(), await watcher.next()];
   answers.sort((one, other) => one.id - other.id);

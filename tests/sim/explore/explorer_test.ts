@@ -15,7 +15,9 @@ const marks = new Map<Mark, number>();
 for (const start of Object.keys(INITIAL_STATES) as StartName[]) {
   const depth = DEPTHS[start];
   Deno.test(
-    `no ${depth} events break a rule, in any order: ${INITIAL_STATES[start]}`,
+    `the model checker finds no violation in any order of ${depth} events, starting from: ${
+      INITIAL_STATES[start]
+    }`,
     heavy,
     () => {
       const search = explorer(start, depth);
@@ -29,30 +31,34 @@ for (const start of Object.keys(INITIAL_STATES) as StartName[]) {
   );
 }
 
-Deno.test("a search reaches the situations of all rules", heavy, () => {
-  const missing = ([
-    "a node is elected",
-    "entries are cut from a log",
-    "a crash loses what was not synced",
-    "a read is found safe",
-    "an entry is committed",
-  ] satisfies Mark[]).filter((mark) => (marks.get(mark) ?? 0) < 10);
-  assertEquals(missing, [], JSON.stringify([...marks]));
-});
+Deno.test(
+  "the model checker's searches cover elections, log truncation, crashes, reads and commits",
+  heavy,
+  () => {
+    const missing = ([
+      "a node is elected",
+      "entries are cut from a log",
+      "a crash loses what was not synced",
+      "a read is found safe",
+      "an entry is committed",
+    ] satisfies Mark[]).filter((mark) => (marks.get(mark) ?? 0) < 10);
+    assertEquals(missing, [], JSON.stringify([...marks]));
+  },
+);
 
-Deno.test("states that differ only by the names of the nodes are one", () => {
+Deno.test("the model checker merges states that differ only by node names", () => {
   // Any of three new nodes may begin; whose timer runs out is all that may happen.
   const { frontier, states, steps } = explorer("new", 1).run();
   assertEquals({ frontier, states, steps }, { frontier: 1, states: 2, steps: 3 });
 });
 
-Deno.test("a search that has visited all there is says so", () => {
+Deno.test("the model checker reports isExhausted when it has visited every reachable state", () => {
   const bounds = { terms: 0, entries: 0, crashes: 0, reads: 0 };
   const report = new Explorer({ ...bounds, start: "new", depth: 50, states: Infinity }).run();
   assert(report.isExhausted && report.depth < 50, JSON.stringify(report));
 });
 
-Deno.test("a search tells the way to where it has been", () => {
+Deno.test("Explorer.tell prints a trace that begins with the initial state of the nodes", () => {
   const [start, ...nodes] = explorer("led", 0).tell([]);
   assertEquals([start, nodes[0]], [
     "at the start:",

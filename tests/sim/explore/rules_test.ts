@@ -77,12 +77,12 @@ const BROKEN: readonly (readonly [rule: string, () => void])[] = [
 ];
 
 for (const [at, [rule, breakIt]] of BROKEN.entries()) {
-  Deno.test(`the explorer sees that ${rule} is broken (${at + 1})`, () => {
+  Deno.test(`the model checker detects a violation of invariant ${rule} (case ${at + 1})`, () => {
     assertEquals(brokenBy(breakIt)?.split(" ")[0], rule);
   });
 }
 
-Deno.test("a node that follows the rules is not refused", () => {
+Deno.test("the model checker's invariants accept valid Raft states and steps", () => {
   assert(COMMITTED.committed.length === 1);
   const next = withLeader(COMMITTED, leader([1, 3], { id: N2 }));
   const third = [leader([1, 3]), view([1, 3]), view([1])];

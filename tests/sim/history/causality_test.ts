@@ -121,7 +121,7 @@ function word(kind: "bookmark" | "compacted", revision: number, order: number): 
   return { kind, revision, node: "n1", at: { order, timeMs: 0 } };
 }
 
-Deno.test("a value that is seen after its request is accepted, and an empty store at first", () => {
+Deno.test("checkHistory accepts reads and watch messages that come after the requests that caused them", () => {
   const empty = new Scenario();
   const [request, outcome] = readOf("a", empty.machine);
   empty.note(request, [1, 2], outcome);
@@ -130,11 +130,11 @@ Deno.test("a value that is seen after its request is accepted, and an empty stor
   assertEquals(scenario().broken([word("compacted", 3, 22.5), word("bookmark", 4, 24.5)]), []);
 });
 
-Deno.test("a watch is refused that is told of a compaction that nobody has asked for yet (I27)", () => {
+Deno.test("checkHistory rejects a watch that reports a compaction before it was requested (I27)", () => {
   assertEquals(scenario().broken([word("compacted", 3, 21.5)]), ["I27"]);
 });
 
-Deno.test("a watch is refused whose bookmark is ahead of the store (I27)", () => {
+Deno.test("checkHistory rejects a watch bookmark for a revision that does not exist yet (I27)", () => {
   const firstWrite = new Scenario();
   firstWrite.tell(put("a"), [1, 2]);
   const told: WatchedMessage = {
@@ -148,7 +148,7 @@ Deno.test("a watch is refused whose bookmark is ahead of the store (I27)", () =>
   assertEquals(scenario().broken([told, word("bookmark", 3, 6)]), ["I27"]);
 });
 
-Deno.test("a request of unknown outcome that acts before it was made is refused (I21)", () => {
+Deno.test("checkHistory rejects a request of unknown outcome that takes effect before it was sent (I21)", () => {
   const lease = { kind: "lease_grant", lease: 5, ttlMs: 9_000 } as const;
   const renew = { kind: "lease_keep_alive", lease: 5 } as const;
   const played = (asked: number) => {
@@ -164,7 +164,7 @@ Deno.test("a request of unknown outcome that acts before it was made is refused 
   assertEquals(played(10), ["I21"]);
 });
 
-Deno.test("a read that need not be fresh is refused if it sees what is yet to be asked for (I21)", () => {
+Deno.test("checkHistory rejects a stale read that sees a write that was not yet requested (I21)", () => {
   const played = (ended: number) => {
     const scenario = new Scenario();
     scenario.tell(put("a"), [1, 2]);

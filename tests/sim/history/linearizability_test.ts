@@ -113,7 +113,7 @@ function isExplanation(order: readonly Register[]): boolean {
 }
 
 Deno.test(
-  "the search agrees with trying every order, on every history of up to three operations",
+  "linearize agrees with brute force on every history of up to three operations",
   heavy,
   () => {
     const seen = { linearizable: 0, refused: 0 };
@@ -132,7 +132,7 @@ Deno.test(
   },
 );
 
-Deno.test("the search agrees with trying every order, on a sample of histories of four to six", () => {
+Deno.test("linearize agrees with brute force on random histories of four to six operations", () => {
   const random = pcg32(4);
   for (let run = 0; run < 4_000; run++) {
     const count = 4 + Math.floor(random() * 3);
@@ -145,7 +145,7 @@ Deno.test("the search agrees with trying every order, on a sample of histories o
   }
 });
 
-Deno.test("a search that would take too long says so, and says nothing else", () => {
+Deno.test("linearize returns gave_up when it exceeds its search limit", () => {
   // Writes that all overlap, and a read that none of them explains.
   const writes = Array.from({ length: 24 }, (_, id): Register => ({
     id,
@@ -193,7 +193,7 @@ Deno.test("an operation of unknown outcome may take effect long after its client
   assertEquals(linearize([...operations, back], REGISTER).kind, "refused");
 });
 
-Deno.test("with the probable order of the operations no search is needed", () => {
+Deno.test("a likelyPlaceOf ordering hint lets linearize succeed within a limit where it otherwise gives up", () => {
   // All overlap, and each swap has one place alone: between two others.
   const count = 24;
   const history = Array.from({ length: count }, (_, id): Register => {

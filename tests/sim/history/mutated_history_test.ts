@@ -20,7 +20,7 @@ type Mutate = (account: Required<Pick<HistoryAccount, "history" | "journal">>, r
 
 /** Errors of a history; each must be refused wherever it is possible at all. */
 const MUTATIONS: Readonly<Record<string, Mutate>> = {
-  "two answers swapped": ({ history, journal }, random) => {
+  "two responses swapped": ({ history, journal }, random) => {
     const pair = pick(
       sequentialPairs(history.filter((each) => committedOf(each) !== null)),
       random,
@@ -33,7 +33,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
     ];
     return { history: replaced(history, swapped), journal };
   },
-  "two answers swapped, with nothing known of the log": ({ history }, random) => {
+  "two responses swapped, even without the log": ({ history }, random) => {
     const pair = pick(
       sequentialPairs(history.filter((each) => committedOf(each) !== null)),
       random,
@@ -46,34 +46,37 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
     ];
     return { history: replaced(history, swapped) };
   },
-  "an acknowledged write dropped": ({ history, journal }, random) => {
+  "an acknowledged write missing from the log": ({ history, journal }, random) => {
     const dropped = pick(effective(history), random);
     if (dropped === null) return null;
     return { history, journal: journal.filter(({ operation }) => operation !== dropped.id) };
   },
-  "an acknowledged write dropped from all that is known": ({ history }, random) => {
+  "an acknowledged write removed, leaving a revision gap, even without the log": (
+    { history },
+    random,
+  ) => {
     const writes = effective(history);
     const last = Math.max(...writes.map((each) => committedOf(each)!.revision));
     const dropped = pick(writes.filter((each) => committedOf(each)!.revision < last), random);
     if (dropped === null) return null;
     return { history: history.filter((each) => each !== dropped) };
   },
-  "a write that nobody made": ({ history, journal }, random) => {
+  "a logged write that no client requested": ({ history, journal }, random) => {
     const dropped = pick(effective(history), random);
     return dropped && { history: history.filter((each) => each !== dropped), journal };
   },
-  "a write that was said to have failed": ({ history, journal }, random) => {
+  "an applied write that was reported as failed": ({ history, journal }, random) => {
     const failed = pick(effective(history), random);
     if (failed === null) return null;
     return { history: replaced(history, [{ ...failed, outcome: { kind: "failed" } }]), journal };
   },
-  "a write carried out twice": ({ history, journal }, random) => {
+  "a write applied twice": ({ history, journal }, random) => {
     const entry = pick(journal.filter((each) => isEffective(each)), random);
     if (entry === null) return null;
     const again = { ...entry, index: journal.at(-1)!.index + 1 };
     return { history, journal: [...journal, again] };
   },
-  "a write with a name carried out twice": ({ history, journal }, random) => {
+  "a write with an idempotency key applied twice": ({ history, journal }, random) => {
     const entry = pick(
       journal.filter((each) =>
         each.command.kind === "commit" && each.command.once !== undefined && isEffective(each)
@@ -89,7 +92,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
       journal: [...journal, { ...entry, result, index: journal.at(-1)!.index + 1 }],
     };
   },
-  "a read moved behind a write it does not see": ({ history, journal }, random) => {
+  "a read that misses a write completed before it began": ({ history, journal }, random) => {
     const pairs = readsAndLaterWrites(history);
     const pair = pick(pairs, random);
     if (pair === null) return null;
@@ -102,7 +105,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
     };
     return { history: replaced(history, [moved]), journal };
   },
-  "a read of what is written later": ({ history, journal }, random) => {
+  "a read that returns the revision of a later write": ({ history, journal }, random) => {
     const pair = pick(readsAndLaterWrites(history), random);
     if (pair === null) return null;
     const [read, write] = pair;
@@ -112,7 +115,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
       journal,
     };
   },
-  "two revisions of the log in another order": ({ history, journal }, random) => {
+  "two writes swapped in the log": ({ history, journal }, random) => {
     const writes = journal.filter((each) => isEffective(each));
     const place = Math.floor(random() * (writes.length - 1));
     const [first, second] = [writes[place], writes[place + 1]];
@@ -126,7 +129,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
     );
     return { history, journal: other };
   },
-  "a value that was never written": ({ history, journal }, random) => {
+  "a read of a value that was never written": ({ history, journal }, random) => {
     const read = pick(history.filter((each) => recordsOf(each).length > 0), random);
     if (read === null) return null;
     const [first, ...rest] = recordsOf(read);
@@ -137,7 +140,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
       journal,
     };
   },
-  "half of a range": ({ history, journal }, random) => {
+  "a range read that omits a key": ({ history, journal }, random) => {
     const read = pick(history.filter((each) => recordsOf(each).length > 1), random);
     if (read === null) return null;
     const answer = { ...answerTo(read), records: recordsOf(read).slice(1) } as KvAnswer;
@@ -149,7 +152,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
 };
 
 for (const [what, mutate] of Object.entries(MUTATIONS)) {
-  Deno.test(`a history is refused with ${what}`, heavy, () => {
+  Deno.test(`checkHistory rejects a history with ${what}`, heavy, () => {
     let mutated = 0;
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 4 }), (seed, clients) => {
@@ -166,11 +169,11 @@ for (const [what, mutate] of Object.entries(MUTATIONS)) {
   });
 }
 
-Deno.test("a history in which nothing happened is refused", () => {
+Deno.test("checkHistory rejects an empty history", () => {
   assertEquals(checkHistory({ history: [] }).verdict, "refused");
 });
 
-Deno.test("a history that a request of unknown outcome may explain is undecided", () => {
+Deno.test("without the log, a revision gap that a request of unknown outcome may explain gives the verdict undecided", () => {
   const { history } = generated(7, 3);
   const writes = effective(history);
   const lost = writes[Math.floor(writes.length / 2)]!;

@@ -61,7 +61,7 @@ const CALM: TrueTime = {
   endMs: 3_000,
 };
 
-Deno.test("a lease that is renewed after it was revoked is refused (I28)", () => {
+Deno.test("checkHistory rejects a lease renewed after it was revoked (I28)", () => {
   const account = leaseLife(
     [0, GRANT, "lease_granted"],
     [10, REVOKE, "lease_revoked"],
@@ -70,12 +70,12 @@ Deno.test("a lease that is renewed after it was revoked is refused (I28)", () =>
   assertEquals(rules(account), ["I28 leases live as long as promised"]);
 });
 
-Deno.test("a lease that is renewed after the log's time ended it is refused (I28)", () => {
+Deno.test("checkHistory rejects a lease renewed after it expired by log time (I28)", () => {
   const account = leaseLife([0, GRANT, "lease_granted"], [1_000, RENEW, "lease_renewed"]);
   assertEquals(rules(account), ["I28 leases live as long as promised"]);
 });
 
-Deno.test("a lease that ends before its time, by true time, is refused (I28)", () => {
+Deno.test("checkHistory rejects a lease that expires early in real time while clocks are correct (I28)", () => {
   const account = leaseLife([0, GRANT, "lease_granted"], [1_000, MAINTAIN, "maintained"]);
   assertEquals(rules({ ...account, trueTime: CALM }), []);
   const fast = { ...CALM, trueMsOf: ({ timeMs }: JournalEntry) => timeMs / 2 };
@@ -83,7 +83,7 @@ Deno.test("a lease that ends before its time, by true time, is refused (I28)", (
   assertEquals(rules({ ...account, trueTime: { ...fast, clocksAreRight: false } }), []);
 });
 
-Deno.test("a lease that outlives its time while a quorum lives is refused (I28)", () => {
+Deno.test("checkHistory rejects a lease that long outlives its TTL while the cluster is healthy (I28)", () => {
   const account = leaseLife([0, GRANT, "lease_granted"]);
   assertEquals(rules({ ...account, trueTime: CALM }), []);
   const late = { ...CALM, endMs: 10_000 };
@@ -91,7 +91,7 @@ Deno.test("a lease that outlives its time while a quorum lives is refused (I28)"
   assertEquals(rules({ ...account, trueTime: { ...late, calmSinceMs: 5_000 } }), []);
 });
 
-Deno.test("a key that was put with a time of its own keeps to it, by true time (I28)", () => {
+Deno.test("checkHistory rejects a key with a TTL that expires too early or too late in real time (I28)", () => {
   const put: Command = {
     kind: "commit",
     operations: [{
@@ -141,7 +141,7 @@ function holding(client: string, token: number, [from, to]: [number, number]): L
   };
 }
 
-Deno.test("a lock whose tokens do not grow is refused (I29)", () => {
+Deno.test("checkHistory rejects a lock whose fencing tokens do not increase (I29)", () => {
   const first = holding("a", 5, [0, 1]);
   const history: KvOperation[] = [];
   assertEquals(rules({ history, holdings: [first, holding("b", 9, [2, 3])] }), []);
@@ -151,12 +151,12 @@ Deno.test("a lock whose tokens do not grow is refused (I29)", () => {
   }
 });
 
-Deno.test("one token for two holders is refused, whenever they took the lock (I29)", () => {
+Deno.test("checkHistory rejects two lock holders with the same fencing token, even if concurrent (I29)", () => {
   const holdings = [holding("a", 5, [0, 9]), holding("b", 5, [1, 2])];
   assertEquals(rules({ history: [], holdings }), ["I29 fencing tokens grow"]);
 });
 
-Deno.test("a write under a token that is no longer the last is refused (I29)", () => {
+Deno.test("checkHistory rejects a write made with a superseded fencing token (I29)", () => {
   const write = (token: number, revision: number) => {
     return { lock: "lock" as Key, token, revision, operation: revision };
   };
@@ -165,7 +165,7 @@ Deno.test("a write under a token that is no longer the last is refused (I29)", (
   assertEquals(rules({ history: [], fencedWrites }), ["I29 fencing tokens grow"]);
 });
 
-Deno.test("a sum that does not stay the same is refused (I30)", () => {
+Deno.test("checkHistory rejects a read in which balances do not add up to their constant total (I30)", () => {
   const record = (key: string, value: string): KvRecord => ({
     key: key as Key,
     value: keyToBytes(value as Key),
@@ -250,7 +250,7 @@ function staleRead(proof?: ReadProof): KvOperation[] {
   }];
 }
 
-Deno.test("a read that is not fresh breaks the promise of what had proved it (I24, I25)", () => {
+Deno.test("checkHistory reports a stale quorum read as I24 and a stale lease read as I25", () => {
   const told = ["I24 reads see what was acknowledged", "I25 lease reads see what was acknowledged"];
   for (const [proof, rule] of [["quorum", told[0]], ["lease", told[1]]] as const) {
     const broken = rules({ history: staleRead(proof) });
@@ -258,7 +258,7 @@ Deno.test("a read that is not fresh breaks the promise of what had proved it (I2
   }
 });
 
-Deno.test("a counter-example says how far the story holds, and what breaks it", () => {
+Deno.test("a linearizability counterexample shows the longest valid order and the operation that cannot follow", () => {
   const { findings } = checkHistory({ history: staleRead() });
   const [order] = findings.filter(({ evidence }) => evidence.startsWith("No order"));
   assertEquals(
@@ -276,7 +276,7 @@ Deno.test("a counter-example says how far the story holds, and what breaks it", 
   assertEquals(order?.operations, [2, 1]);
 });
 
-Deno.test("the timeline is a page that needs nothing else, with the accused operations marked", () => {
+Deno.test("timelinePage renders self-contained, escaped HTML that marks the offending operations", () => {
   const history = staleRead();
   const page = timelinePage(history, checkHistory({ history }).findings);
   assertEquals(page.match(/class="bar answered accused"/g)?.length, 2);

@@ -10,22 +10,22 @@ import { heavy } from "../../support/heavy.ts";
 type Mutate = (messages: readonly WatchedMessage[], random: Random) => WatchedMessage[] | null;
 
 const MUTATIONS: Readonly<Record<string, Mutate>> = {
-  "was not told of a revision": (messages, random) => {
+  "missed a revision": (messages, random) => {
     const place = placeOf(messages, { random, isWanted: isEvents });
     return place === null ? null : messages.toSpliced(place, 1);
   },
-  "was told of a revision twice": (messages, random) => {
+  "received a revision twice": (messages, random) => {
     const place = placeOf(messages, { random, isWanted: isEvents });
     return place === null ? null : messages.toSpliced(place, 0, messages[place]!);
   },
-  "was told of two revisions in the wrong order": (messages, random) => {
+  "received two revisions out of order": (messages, random) => {
     const isWanted = (message: WatchedMessage, at: number) =>
       isEvents(message) && messages[at + 1]?.kind === "events";
     const place = placeOf(messages, { random, isWanted });
     if (place === null) return null;
     return messages.toSpliced(place, 2, messages[place + 1]!, messages[place]!);
   },
-  "was told of a revision in two parts": (messages, random) => {
+  "received a revision split into two messages": (messages, random) => {
     const isWanted = (message: WatchedMessage) => eventsOf(message).length > 1;
     const place = placeOf(messages, { random, isWanted });
     if (place === null) return null;
@@ -35,7 +35,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
     );
     return messages.toSpliced(place, 1, ...halves);
   },
-  "was shown another value than stood there before": (messages, random) => {
+  "received a wrong previous value": (messages, random) => {
     const isWanted = (message: WatchedMessage) => eventsOf(message)[0]?.before !== null;
     const place = placeOf(messages.map((each) => each), {
       random,
@@ -47,26 +47,26 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
     const wrong = { ...first!, before } as KvEvent;
     return messages.toSpliced(place, 1, withEvents(messages[place]!, [wrong, ...rest]));
   },
-  "had a bookmark pass an event": (messages, random) => {
+  "received a bookmark ahead of an undelivered event": (messages, random) => {
     const place = placeOf(messages, { random, isWanted: isEvents });
     if (place === null) return null;
     const { at, node, revision } = messages[place]!;
     return messages.toSpliced(place, 0, { kind: "bookmark", at, node, revision });
   },
-  "was told that something is compacted that is not": (messages, random) => {
+  "received a compacted message for a revision that was not compacted": (messages, random) => {
     const place = placeOf(messages, { random, isWanted: isEvents });
     if (place === null) return null;
     const { at, node, revision } = messages[place]!;
     return messages.toSpliced(place, 1, { kind: "compacted", at, node, revision });
   },
-  "was told of a revision that never was": (messages) => {
+  "received a bookmark for a revision that never existed": (messages) => {
     const last = messages.at(-1);
     if (last === undefined) return null;
     return [...messages, { ...last, kind: "bookmark", revision: last.revision + 1_000 }];
   },
 };
 
-Deno.test("a watch that is told everything once and in order is accepted", () => {
+Deno.test("checkHistory accepts a watch that received every event once and in order", () => {
   forAll((generated, random) => {
     const watch = watchOf(generated.machine, random);
     assertEquals(findings(generated, watch), []);
@@ -75,7 +75,7 @@ Deno.test("a watch that is told everything once and in order is accepted", () =>
 });
 
 for (const [what, mutate] of Object.entries(MUTATIONS)) {
-  Deno.test(`a watch is refused that ${what}`, heavy, () => {
+  Deno.test(`checkHistory rejects a watch that ${what}`, heavy, () => {
     forAll((generated, random) => {
       const watch = watchOf(generated.machine, random);
       const messages = mutate(watch.messages, random);

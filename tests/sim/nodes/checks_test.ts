@@ -18,7 +18,7 @@ function assertBreaks(rule: Rule | null, act: (world: World) => void): void {
 
 const STORED: Entry = { key: "k0", value: 0, version: 1, revision: 5 };
 
-Deno.test("a restored store must have the entries up to its revision, and no later one", () => {
+Deno.test("checkRestored requires exactly the keys written up to the backup's revision", () => {
   const later = { ...STORED, key: "k1", revision: 6 };
   const restored = (keys: Entry[]) => (world: World) =>
     checkRestored(world, {
@@ -35,7 +35,7 @@ const votersOf = (...ids: string[]) =>
   configurationOf(ids.map((id) => ({ id: id as NodeId, url: id })));
 const FOLLOWER = { id: "a", role: "follower", term: 1, revision: 1 } as NodeStatus;
 
-Deno.test("a term may have only one leader", () => {
+Deno.test("the simulator's checker flags two leaders in one term", () => {
   const lead = (secondTerm: number) => (world: World) => {
     const configuration = votersOf("a", "b", "c");
     const store = new Store(world, configuration);
@@ -48,7 +48,7 @@ Deno.test("a term may have only one leader", () => {
   assertBreaks("oneLeader", lead(1));
 });
 
-Deno.test("a voter may leave only if the operator has given it up", () => {
+Deno.test("the simulator's checker flags the removal of a voter that the operator did not dismiss", () => {
   const replace = (dismissed: string) => (world: World) => {
     const store = new Store(world, votersOf("a", "b", "c"));
     store.dismissed.add(dismissed as NodeId);
@@ -62,7 +62,7 @@ Deno.test("a voter may leave only if the operator has given it up", () => {
   assertBreaks("place", replace("b"));
 });
 
-Deno.test("a majority must be one in every configuration that a log may still commit", () => {
+Deno.test("the checker's isQuorum requires a majority in every configuration that may still commit", () => {
   const store = new Store(new World(1), votersOf("a", "b", "c"));
   const isQuorum = (...ids: string[]) => store.configurations.isQuorum(ids as NodeId[]);
   store.observe(FOLLOWER, { index: 9, isCommitted: false, configuration: votersOf("a", "b", "d") });
@@ -71,7 +71,7 @@ Deno.test("a majority must be one in every configuration that a log may still co
   assertEquals(isQuorum("a", "c"), true);
 });
 
-Deno.test("a store awaits one directory for each voter, and none for a stranger", () => {
+Deno.test("the checker's Store.awaits is true only for a voter that has not been observed yet", () => {
   const configuration = votersOf("a", "b");
   const store = new Store(new World(1), configuration);
   store.observe(FOLLOWER, { index: 0, isCommitted: true, configuration });
@@ -100,7 +100,7 @@ function shelfIn(world: World) {
   };
 }
 
-Deno.test("a backup with writes that its store has lost may not rotate", () => {
+Deno.test("BackupChecker flags the deletion of a backup that holds writes the store has since lost", () => {
   const rotate = (setBackTo: number) => (world: World) => {
     const { shelf, save, remove } = shelfIn(world);
     save(5);
@@ -112,7 +112,7 @@ Deno.test("a backup with writes that its store has lost may not rotate", () => {
   assertBreaks("lastCopy", rotate(4));
 });
 
-Deno.test("a node must report its only backup as damaged before it saves the next", () => {
+Deno.test("BackupChecker flags a node that saves a new backup without reporting that its only one is damaged", () => {
   const report = (revision: number) => (world: World) => {
     const { shelf, nameOf, save } = shelfIn(world);
     save(5);

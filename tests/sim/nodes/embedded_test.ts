@@ -15,7 +15,7 @@ const ROUND_TRIP_MS = 20;
 const LONG_VALUE = "x".repeat(5_000);
 
 Deno.test(
-  "direct writes count once and direct reads see them, while the leader dies",
+  "in-process writes apply exactly once and in-process reads see them, across a leader crash",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {
@@ -53,7 +53,7 @@ Deno.test(
 
 for (const role of ["leader", "follower"]) {
   Deno.test(
-    `a slow ${role}'s own writes of one key keep their order, and share commits`,
+    `in-process writes of one key on a slow ${role} keep their order and are committed in batches`,
     heavy,
     () =>
       withThreeNodes(async (site, { operator }) => {

@@ -9,7 +9,7 @@ import { withMachines } from "./three_nodes.ts";
 
 // [M-10]
 Deno.test(
-  "a member without entries elects no leader with an emptied founder that it has met",
+  "a member with an empty log forms no quorum with a known founding member that lost its data",
   heavy,
   () =>
     withMachines((site, storm) =>
@@ -41,7 +41,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a member follows an emptied founder that a majority has elected",
+  "a member follows a founding member that lost its data once a majority has elected it",
   heavy,
   () =>
     withMachines((site, storm) =>

@@ -25,15 +25,19 @@ function stopOnFailingDisk(
   ]);
 }
 
-Deno.test("a leader whose disk fails while it hands over ends with that error", heavy, async () => {
-  for (const soundSyncs of [0, 1]) {
-    await withThreeNodes(async (site) => {
-      assertStringIncludes(await stopOnFailingDisk(site, site.leader!, { soundSyncs }), IO_ERROR);
-    });
-  }
-});
+Deno.test(
+  "a leader whose fsync fails during the leadership transfer at shutdown exits with the I/O error",
+  heavy,
+  async () => {
+    for (const soundSyncs of [0, 1]) {
+      await withThreeNodes(async (site) => {
+        assertStringIncludes(await stopOnFailingDisk(site, site.leader!, { soundSyncs }), IO_ERROR);
+      });
+    }
+  },
+);
 
-Deno.test("a follower that cannot record its state at its stop ends with that error", () =>
+Deno.test("a follower whose fsync fails during shutdown exits with the I/O error", () =>
   withThreeNodes(async (site) => {
     const follower = [...site.members].find((machine) => machine !== site.leader)!;
     assertStringIncludes(await stopOnFailingDisk(site, follower), IO_ERROR);
@@ -50,7 +54,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a member that has joined gets a snapshot, although damage took its list of members",
+  "a joined member whose snapshot files are all truncated recovers by installing the leader's snapshot",
   heavy,
   () =>
     withThreeNodes(({ members }, storm) =>

@@ -10,7 +10,7 @@ const CLIENTS = 150;
 const TTL_SECONDS = 5;
 
 Deno.test(
-  "[system] held renewals share their writes, and outlast the death of the leader",
+  "[system] batched lease renewals share disk writes, and no lease expires when the leader crashes",
   slow,
   () =>
     withThreeNodes(async (site, { operator }) => {

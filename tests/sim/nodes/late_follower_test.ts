@@ -8,7 +8,7 @@ import { withThreeNodes } from "./three_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
-  "a follower waits for a revision that is on its way, and refuses one that is not",
+  "an etcd read at a lagging follower waits for a committed revision, and fails fast for a future one",
   heavy,
   () =>
     withThreeNodes(async ({ world, network, leader, members }, { operator }) => {

@@ -12,7 +12,7 @@ const WRITERS = 3 * POLL_COST / ADMISSION_COST_MIN;
 const WRITES = 8;
 
 Deno.test(
-  "[system] while reads wait for their turn, each write is applied once, and leases and leader stay",
+  "[system] a leader with more busy connections than it polls per round applies each write once, and keeps leases and term",
   slow,
   () =>
     withThreeNodes(async (site, { operator }) => {

@@ -13,7 +13,7 @@ const KEY = "data/key";
 
 for (const role of ["follower", "leader"]) {
   Deno.test(
-    `a ${role} that is cut off serves no old value, on any transport`,
+    `a partitioned ${role} fails linearizable reads instead of returning stale values, on every transport`,
     heavy,
     () =>
       withThreeNodes(async (site) => {

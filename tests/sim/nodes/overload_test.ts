@@ -10,7 +10,7 @@ import { withThreeNodes } from "./three_nodes.ts";
 const USUAL_SIZES = { segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 2 ** 24 };
 
 Deno.test(
-  "[system] a flood of writes costs no lease and no term, and is served in part",
+  "[system] under a flood of writes some writes succeed, no lease expires and no election happens",
   slow,
   () =>
     withThreeNodes(async (_, { operator }) => {
@@ -55,7 +55,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a burst succeeds with a tenth of its time to spare",
+  "[system] a burst of 2,000 writes succeeds with a timeout only 10% longer than the burst takes",
   slow,
   () =>
     withThreeNodes(async ({ members, leader, network, world }, { operator }) => {

@@ -12,7 +12,7 @@ async function readinessOf(operator: Operator, machine: Machine): Promise<string
 }
 
 Deno.test(
-  "/readyz waits out an election, and fails at once if the lack of a leader lasts",
+  "/readyz waits for a running election, but fails immediately after a long time without a leader",
   heavy,
   () =>
     withThreeNodes(async ({ world, members, leader }, { operator }) => {

@@ -8,7 +8,7 @@ const ONE_WAY_MS = 40;
 
 // [C-6] [T-3]
 Deno.test(
-  "a far node applies a write after one way, and restarts leave the leader in its region",
+  "a distant follower applies a write after a one-way delay, and rolling restarts never make it leader",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {

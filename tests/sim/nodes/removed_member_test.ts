@@ -13,7 +13,7 @@ import { heavy } from "../../support/heavy.ts";
 const BETWEEN_REQUESTS_MS = 6_300;
 
 Deno.test(
-  "a removed member exits, although a member links with it before it has asked",
+  "a removed member exits even if a current member connects to it before it has fetched the member list",
   heavy,
   () =>
     withThreeNodes((site, storm) =>

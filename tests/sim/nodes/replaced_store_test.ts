@@ -48,9 +48,11 @@ const CASES = [
 ];
 
 for (const { event, versionMax, cluster, follows } of CASES) {
-  const result = follows ? "follows, and is checked" : "mixes two stores, and is exempt";
+  const result = follows
+    ? "holds only the new store's keys"
+    : "mixes old and new keys, which the checker allows";
   Deno.test(
-    `after ${event} at version ${versionMax}, a mirror ${result}`,
+    `after ${event} (all data replaced) at cluster version ${versionMax}, a client's mirror ${result}`,
     heavy,
     () =>
       withThreeNodes(async (site, storm) => {
@@ -91,10 +93,14 @@ function runFleet({ isExempt }: { readonly isExempt: boolean }): Promise<void> {
   }, { ...SAME_ID, versionMax: 4 });
 }
 
-Deno.test("a fleet passes a total loss at version 4 only with the exemption", heavy, async () => {
-  await runFleet({ isExempt: true });
-  await assertRejects(() => runFleet({ isExempt: false }), Error, "I91");
-});
+Deno.test(
+  "mirrors fail invariant I91 after total data loss at cluster version 4, unless the check exempts that case",
+  heavy,
+  async () => {
+    await runFleet({ isExempt: true });
+    await assertRejects(() => runFleet({ isExempt: false }), Error, "I91");
+  },
+);
 
 function storeAt(...versions: number[]): Store {
   const store = new Store(new World(1), configurationOf([]));
@@ -102,16 +108,16 @@ function storeAt(...versions: number[]): Store {
   return store;
 }
 
-Deno.test("a mirror that began in the current store is not exempt", () => {
+Deno.test("the mirror consistency check does not exempt a mirror that was started on the current store", () => {
   const store = storeAt(4);
   assertEquals([store.passesFor(storeAt(4)), store.passesFor(store)], [true, false]);
 });
 
-Deno.test("a mirror is not exempt if any node of its store has reached version 6", () => {
+Deno.test("the mirror consistency check does not exempt a mirror whose store had a node at cluster version 6", () => {
   assertEquals(storeAt(4).passesFor(storeAt(4, 6, 4)), false);
 });
 
-Deno.test("a mirror is not exempt if a restore wrongly keeps the cluster id", () => {
+Deno.test("the mirror consistency check does not exempt a mirror if a restore wrongly keeps the cluster id", () => {
   const restored = storeAt(4);
   restored.restoredRevision = 7;
   assertEquals(restored.passesFor(storeAt(4)), false);

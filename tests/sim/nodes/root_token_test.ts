@@ -49,7 +49,7 @@ async function inEachSeed(script: (site: VirtualCluster) => Promise<void>): Prom
 }
 
 Deno.test(
-  "the revision that closes a new cluster has a time, although a link opens late",
+  "the revision that enables authentication in a new cluster has a timestamp even if a peer link opens late",
   heavy,
   () =>
     inEachSeed(async (site) => {
@@ -63,15 +63,19 @@ Deno.test(
     }),
 );
 
-Deno.test("a new cluster closes although a partition holds its version back", heavy, async () => {
-  let heldBack = 0;
-  await inEachSeed(async (site) => {
-    await startApart(site, SETTLE_MS);
-    const { url, run } = site.leader!;
-    if (run!.node!.service.clusterVersion < STATE_VERSIONS.deadlines) heldBack++;
-    const stranger = plainClientOf({ ...new Operator(site).programFor([url]), token: undefined });
-    const failure = await assertRejects(() => stranger.get("a"), Failure);
-    assertEquals(failure.code, "unauthenticated");
-  });
-  assert(heldBack > 0, "The version rose in every seed");
-});
+Deno.test(
+  "a new cluster with a root token requires authentication even if a partition delays its version upgrade",
+  heavy,
+  async () => {
+    let heldBack = 0;
+    await inEachSeed(async (site) => {
+      await startApart(site, SETTLE_MS);
+      const { url, run } = site.leader!;
+      if (run!.node!.service.clusterVersion < STATE_VERSIONS.deadlines) heldBack++;
+      const stranger = plainClientOf({ ...new Operator(site).programFor([url]), token: undefined });
+      const failure = await assertRejects(() => stranger.get("a"), Failure);
+      assertEquals(failure.code, "unauthenticated");
+    });
+    assert(heldBack > 0, "The version rose in every seed");
+  },
+);

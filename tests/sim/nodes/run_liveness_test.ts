@@ -2,7 +2,7 @@ import { runSeeds } from "./run_seeds.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
-  "whole nodes serve while their disks and links stay slow",
+  "simulated full nodes keep serving requests while their disks and links stay slow",
   heavy,
   () => runSeeds("liveness", 1, 2),
 );

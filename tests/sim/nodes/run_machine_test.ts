@@ -4,7 +4,7 @@ import { runSeeds } from "./run_seeds.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
-  "the nodes of a program's own machine keep their promises",
+  "simulated full nodes with a custom state machine violate no invariant",
   heavy,
   () => runSeeds("machine", 1, 2),
 );

@@ -4,7 +4,7 @@ import { runSeeds } from "./run_seeds.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
-  "whole nodes keep their promises, and a seed is one run",
+  "simulated full nodes violate no invariant, and the same seed reproduces the same run",
   heavy,
   () => runSeeds("nodes", 1, 2),
 );

@@ -72,7 +72,7 @@ function troublesOf({ run }: Machine): ReadonlySet<unknown> {
 
 for (const joiners of [0, 2]) {
   Deno.test(
-    `syncs of 1.5 s cost one election and then fail no request, with ${joiners} followers`,
+    `fsyncs of 1.5 s cause one election and then fail no request, with ${joiners} followers`,
     heavy,
     () =>
       withThreeNodes(async ({ members, store }, { operator }) => {
@@ -88,7 +88,7 @@ for (const joiners of [0, 2]) {
 
   // [E-20]
   Deno.test(
-    `a stall of all disks for 30 s pauses leases on slow disks, with ${joiners} followers`,
+    `a lease of 5 s does not expire while all the already slow disks hang, with ${joiners} followers`,
     heavy,
     () =>
       withThreeNodes(async (site, { operator }) => {
@@ -108,7 +108,7 @@ for (const joiners of [0, 2]) {
 }
 
 Deno.test(
-  "the leadership moves on request while all syncs take 1.2 s",
+  "a requested leadership transfer succeeds while all fsyncs take 1.2 s",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {
@@ -125,7 +125,7 @@ Deno.test(
     }, USUAL_SIZES),
 );
 
-Deno.test("a write of Deno's own client gets its session while syncs take over two seconds", () =>
+Deno.test("a KV Connect atomic_write succeeds while each disk operation takes over two seconds", () =>
   withThreeNodes(async ({ leader }, { operator }) => {
     leader!.drive.extraMs = 2_200;
     // An empty message is a write without checks or mutations.
@@ -134,7 +134,7 @@ Deno.test("a write of Deno's own client gets its session while syncs take over t
     assertEquals(ATOMIC_WRITE_OUTPUT.decode(await response.bytes()).status, STATUS.success);
   }, { ...USUAL_SIZES, joiners: 0 }));
 
-Deno.test("such a write waits for its session only within its timeout", () =>
+Deno.test("a KV Connect atomic_write on a hung disk fails at its timeout", () =>
   withThreeNodes(async ({ leader, world }, { operator }) => {
     leader!.drive.extraMs = Infinity;
     const startMs = world.nowMs;
@@ -146,7 +146,7 @@ Deno.test("such a write waits for its session only within its timeout", () =>
   }, { ...USUAL_SIZES, joiners: 0 }));
 
 Deno.test(
-  "a member heals under writes while all syncs take 1.2 s",
+  "a member that lost its data becomes a voter again under writes while all fsyncs take 1.2 s",
   heavy,
   () =>
     withThreeNodes(async (site, storm) => {
@@ -161,7 +161,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a disk that hangs is not given each copy of a chunk that the leader repeats",
+  "a follower with a hung disk does not queue a disk write for every resent snapshot chunk",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {
@@ -184,7 +184,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a disk that hangs while it installs a snapshot is reported",
+  "/readyz and /health report disk_stalled when the disk hangs during a snapshot install",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {
@@ -204,7 +204,7 @@ Deno.test(
 
 for (const role of ["follower", "leader"]) {
   Deno.test(
-    `watches and waiting calls of each interface leave a ${role} whose disk hangs`,
+    `watches and lock waits fail over or end when the disk of their ${role} hangs`,
     heavy,
     () =>
       withThreeNodes(async (site, { operator }) => {
@@ -241,7 +241,7 @@ for (const role of ["follower", "leader"]) {
 }
 
 Deno.test(
-  "watches do not go back and forth between two near nodes whose disks hang",
+  "watches fail over to a distant healthy node instead of alternating between two near nodes with hung disks",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {
@@ -259,7 +259,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a follower whose disk hangs forwards the renewals of each interface",
+  "a follower with a hung disk still forwards lease renewals from HTTP, WebSocket and etcd clients",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {
@@ -364,7 +364,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a sound cluster reports no stall while it idles, is busy or takes snapshots",
+  "a healthy cluster reports no stall while idle, busy or taking snapshots",
   heavy,
   () =>
     withThreeNodes(async ({ world, members, leader }, { operator }) => {

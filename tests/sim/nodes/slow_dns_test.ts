@@ -4,7 +4,7 @@ import { withThreeNodes } from "./three_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
-  "an emptied founder waits for old peers that take 5 s to look it up, and heals",
+  "a founding member that lost its data rejoins as a voter although DNS lookups take 5 s",
   heavy,
   () =>
     withThreeNodes(({ members, network }, storm) =>
@@ -24,7 +24,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a node that restarts does not pass its check for a clone while its lookup is pending",
+  "a restarting node does not finish its duplicate-node check and start while a DNS lookup is pending",
   heavy,
   () =>
     withThreeNodes(async ({ members, network, world }) => {
@@ -38,7 +38,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a request to heal waits for DNS only within its timeout", () =>
+Deno.test("a request to re-add a wiped member fails within its timeout when the DNS lookup hangs", () =>
   withThreeNodes(async ({ leader, network }, { operator }) => {
     network.lookupsMs.set(leader!.address, 30_000);
     const heal = { url: leader!.url, run: "0".repeat(32) };

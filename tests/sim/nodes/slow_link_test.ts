@@ -37,14 +37,14 @@ async function catchUp(founders: number, way: Pick<Backlog, "form" | "member">):
 for (const form of ["entries", "snapshot"] as const) {
   // [R-12]
   Deno.test(
-    `[system] a leader keeps its place while its only follower catches up slowly by ${form}`,
+    `[system] a leader stays leader while the follower it needs for a quorum catches up over a slow link by ${form}`,
     slow,
     () => catchUp(3, { form, member: "needed" }),
   );
 
   // [M-5]
   Deno.test(
-    `[system] a second member that catches up slowly by ${form} holds up no write`,
+    `[system] a second member that catches up over a slow link by ${form} blocks no write`,
     slow,
     () => catchUp(1, { form, member: "new" }),
   );

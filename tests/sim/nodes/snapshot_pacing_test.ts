@@ -33,7 +33,7 @@ const DISKS = [
 
 for (const { name, leaderSyncMs, followerSyncMs } of DISKS) {
   Deno.test(
-    `[system] large writes with ${name} do not outrun snapshots, end a lease or cause an election`,
+    `[system] under large writes with ${name}, snapshots keep up, no lease expires and no election happens`,
     slow,
     () =>
       withMachines(async (site, storm) => {

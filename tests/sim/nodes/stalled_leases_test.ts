@@ -34,7 +34,9 @@ const GRID = [
 for (const { disks, syncMs, slowSyncMs, stallsMs, holders } of GRID) {
   // [E-20]
   Deno.test(
-    `no stall of ${disks} disks ends a lease of ${holders[0].ttl} s or more`,
+    `a renewed lease with a TTL of ${
+      holders[0].ttl
+    } s or more survives stalls of all disks (${disks} disks)`,
     heavy,
     () =>
       withThreeNodes(async (site, { operator }) => {

@@ -34,7 +34,7 @@ function read(ledger: Ledger, contents: Contents): Promise<Contents> {
   return ledger.read({ prefix: "" }, answering(contents));
 }
 
-Deno.test("the ledger fails a lost, stale, changed or invented value", async () => {
+Deno.test("the Ledger checker rejects a read of a lost, stale, altered or never-written value", async () => {
   const ledger = await written();
   await read(ledger, holding("v4", 4));
   await assertRejects(() => read(ledger, NOTHING), Error, "is lost");
@@ -48,7 +48,7 @@ Deno.test("the ledger fails a lost, stale, changed or invented value", async () 
   );
 });
 
-Deno.test("the ledger fails a deleted key that returns, and a revision given twice", async () => {
+Deno.test("the Ledger checker rejects a deleted key that reappears, and a revision assigned twice", async () => {
   const ledger = await written();
   await ledger.write([{ key }], answering(5));
   await read(ledger, NOTHING);
@@ -56,7 +56,7 @@ Deno.test("the ledger fails a deleted key that returns, and a revision given twi
   await assertRejects(() => ledger.write([{ key, value: 1 }], answering(5)), Error, "after 5");
 });
 
-Deno.test("the ledger lets a read miss a write that was acknowledged meanwhile", async () => {
+Deno.test("the Ledger checker lets a read miss a concurrent write, but not an earlier one", async () => {
   const ledger = await written();
   await ledger.read([key], async () => {
     await ledger.write([{ key, value: "v5" }], answering(5));
@@ -65,7 +65,7 @@ Deno.test("the ledger lets a read miss a write that was acknowledged meanwhile",
   await assertRejects(() => read(ledger, holding("v4", 4)), Error, "is lost");
 });
 
-Deno.test("an unknown write may take effect late, but only once and for good", async () => {
+Deno.test("the Ledger checker lets a write with an unknown outcome apply late, but only once and permanently", async () => {
   const ledger = await written();
   await assertRejects(() => ledger.write([{ key, value: "late" }], failing("unknown")));
   await ledger.write([{ key, value: "v5" }], answering(5));
@@ -75,7 +75,7 @@ Deno.test("an unknown write may take effect late, but only once and for good", a
   await assertRejects(() => read(ledger, holding("late", 7)), Error, "no write explains");
 });
 
-Deno.test("a refused write must never be seen, before or after its answer", async () => {
+Deno.test("the Ledger checker rejects a read that sees a rejected write, before or after the rejection", async () => {
   const ledger = await written();
   const changes = [{ key, value: "refused" }];
   await assertRejects(() => ledger.write(changes, failing("not_applied")));
@@ -84,14 +84,14 @@ Deno.test("a refused write must never be seen, before or after its answer", asyn
   await assertRejects(() => ledger.write(changes, seenFirst), Error, "was seen at 5");
 });
 
-Deno.test("an unknown deletion excuses no loss once the ledger is settled", async () => {
+Deno.test("after Ledger.settle, a delete with an unknown outcome no longer explains a missing key", async () => {
   const ledger = await written();
   await assertRejects(() => ledger.write([{ key }], failing("unknown")));
   ledger.settle(await read(ledger, holding("v4", 4)));
   await assertRejects(() => read(ledger, NOTHING), Error, "is lost");
 });
 
-Deno.test("a key may expire after its time, but not before", async () => {
+Deno.test("the Ledger checker lets a key disappear after its TTL, but not before", async () => {
   const ledger = new Ledger(() => 0);
   await ledger.write([{ key, value: 1, ttlMs: 0 }], answering(2));
   await read(ledger, NOTHING);
@@ -99,7 +99,7 @@ Deno.test("a key may expire after its time, but not before", async () => {
   await assertRejects(() => read(ledger, NOTHING), Error, "is lost");
 });
 
-Deno.test("the ledger lets a key expire early only by its date, and once that has jumped", async () => {
+Deno.test("the Ledger checker allows early expiry only for a wall-clock deadline after a clock jump", async () => {
   for (const isDated of [true, false]) {
     let hasJumped = false;
     const ledger = new Ledger(() => 0, { hasDateJumped: () => hasJumped });
@@ -110,14 +110,14 @@ Deno.test("the ledger lets a key expire early only by its date, and once that ha
   }
 });
 
-Deno.test("the ledger fails a key with more versions than writes", async () => {
+Deno.test("the Ledger checker rejects a key whose version exceeds its number of writes", async () => {
   const ledger = await written();
   const found = { digest: digestOf("v4"), revision: 4 };
   ledger.witness(key, { ...found, version: 3 });
   assertThrows(() => ledger.witness(key, { ...found, version: 4 }), Error, "has version 4");
 });
 
-Deno.test("the ledger fails a write before the known revision of another key", async () => {
+Deno.test("the Ledger checker rejects a write whose revision is below one already acknowledged for another key", async () => {
   const ledger = await written();
   await assertRejects(
     () => ledger.write([{ key: "other", value: 1 }], answering(3)),
@@ -126,12 +126,12 @@ Deno.test("the ledger fails a write before the known revision of another key", a
   );
 });
 
-Deno.test("the ledger fails a deletion that does not find an existing key", async () => {
+Deno.test("the Ledger checker rejects a delete that reports an existing key as missing", async () => {
   const ledger = await written();
   await assertRejects(() => ledger.write([{ key }], answering(null)), Error, "is lost");
 });
 
-Deno.test("the ledger fails a list that is not of its revision", async () => {
+Deno.test("the Ledger checker rejects a list result that does not match the state at its revision", async () => {
   const ledger = await written();
   const list = (revision: number) =>
     ledger.witnessAll(holding("v3", 3), { matches: () => true, revision });
@@ -140,7 +140,7 @@ Deno.test("the ledger fails a list that is not of its revision", async () => {
   assertThrows(() => list(4), Error, "is lost");
 });
 
-Deno.test("a tally fails a lost and a repeated addition", async () => {
+Deno.test("the Tally checker rejects a count that shows a lost or duplicated increment", async () => {
   const tally = new Tally("exactlyOnce");
   const sends = [answering(true), answering(false), failing("unknown"), failing("not_applied")];
   await Promise.allSettled(sends.map((send) => tally.add(send)));
@@ -148,7 +148,7 @@ Deno.test("a tally fails a lost and a repeated addition", async () => {
   for (const count of [1, 2]) await tally.read(answering(count));
 });
 
-Deno.test("a watch fails if it misses, repeats, reorders or invents an event", async () => {
+Deno.test("WatchChecker rejects missed, duplicated, reordered and spurious events", async () => {
   const watch = async (revisions: readonly number[], matches = () => true) => {
     const ledger = await written();
     const checker = new WatchChecker(ledger, { matches, after: 1 });
@@ -175,7 +175,7 @@ Deno.test("a watch fails if it misses, repeats, reorders or invents an event", a
   await assertRejects(() => watch([2], () => false), Error, "other keys");
 });
 
-Deno.test("drawn values reach from one byte to their limit", () => {
+Deno.test("Draw.value generates sizes from one byte up to the limit", () => {
   const draw = new Draw(1);
   const sizes = Array.from({ length: 300 }, () => parseInt(digestOf(draw.value(4_096))));
   assertEquals([Math.min(...sizes), Math.max(...sizes)], [1, 4_096]);
@@ -197,7 +197,7 @@ async function checkMessage(
   checker.check(new Map(isGivenUp ? [[0, 1]] : []), { mayBeFull: false });
 }
 
-Deno.test("a queue fails if a message is lost, invented, given up early or repeated without cause", async () => {
+Deno.test("QueueChecker rejects a message that is lost, spurious, abandoned early or redelivered without cause", async () => {
   await checkMessage(1);
   await checkMessage(2, { aliveMs: 1_000 });
   await assertRejects(() => checkMessage(0), Error, "is lost");

@@ -30,7 +30,7 @@ async function playWithoutViolation(script: (scene: Scene) => Promise<void>): Pr
   assertEquals((await play(script)).violation, null);
 }
 
-Deno.test("a killed process runs no timer and no finally", () =>
+Deno.test("a killed simulated process runs no pending timer and no finally callback", () =>
   playWithoutViolation(async ({ world, server }) => {
     const ran: string[] = [];
     server.after(10, () => ran.push("timer"));
@@ -52,7 +52,7 @@ Deno.test("a paused process runs its timers in order once it continues", () =>
     assertEquals(ran, [10, 20]);
   }));
 
-Deno.test("a partition holds bytes back, and they arrive in order after it", () =>
+Deno.test("a simulated partition delays bytes, which arrive in order once it heals", () =>
   playWithoutViolation(async (scene) => {
     const { world, network, client, port } = scene;
     const socket = await network.connect(client, new URL(URL_OF_SERVER));
@@ -66,7 +66,7 @@ Deno.test("a partition holds bytes back, and they arrive in order after it", () 
     assertEquals([...await arriving], [1, 2, 3]);
   }));
 
-Deno.test("after a power cut the other side learns nothing until it sends", () =>
+Deno.test("after a simulated power cut the peer's socket stays open until it sends and gets a reset", () =>
   playWithoutViolation(async (scene) => {
     const { world, network, client, server } = scene;
     const socket = await network.connect(client, new URL(URL_OF_SERVER));
@@ -78,7 +78,7 @@ Deno.test("after a power cut the other side learns nothing until it sends", () =
   }));
 
 for (const [use, phase] of [["resending", "Connect"], ["pooled", "SendRequest"]] as const) {
-  Deno.test(`a ${use} fetch whose server dies with the request fails in ${phase}`, () =>
+  Deno.test(`a simulated ${use} fetch fails with hyper's ${phase} error if the server dies mid-request`, () =>
     playWithoutViolation(async (scene) => {
       const { world, network, client, server, port } = scene;
       const { fetch } = new HttpClient(network, client, use);
@@ -97,7 +97,7 @@ for (const [use, phase] of [["resending", "Connect"], ["pooled", "SendRequest"]]
     }));
 }
 
-Deno.test("a rejection that nobody handles ends the run", async () => {
+Deno.test("an unhandled promise rejection fails the simulation run", async () => {
   const { violation } = await play(async ({ world, server }) => {
     server.after(1, () => void Promise.reject(new Error("Forgotten")));
     await world.sleep(100);

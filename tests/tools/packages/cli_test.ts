@@ -19,7 +19,7 @@ import { BEFORE_RELEASE, needs } from "../../support/needs.ts";
 const ROOT = new URL("../../../", import.meta.url);
 
 Deno.test(
-  "[system] a release on JSR serves as command line, embedded node and client",
+  "[system] packages published to a local JSR registry work as CLI, embedded node and client",
   needs("sh", "tar"),
   async () => {
     await using jsr = new LocalJsr();
@@ -132,7 +132,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the bundle without its indentation is the same program",
+  "[system] stripping the bundle's indentation does not change its minified output",
   needs(BEFORE_RELEASE),
   async () => {
     using files = new TemporaryDirectory();

@@ -8,7 +8,7 @@ import { readTree } from "../../../tools/tidy/tree.ts";
 
 const TREE = readTree(new URL("../../../", import.meta.url));
 
-Deno.test("the imports of deno.json are the packages from npm that published code uses", () => {
+Deno.test("the npm imports in deno.json are exactly those that published code uses", () => {
   const folders = planRelease(TREE).map(({ folder }) => folder).filter((folder) => folder !== "");
   const sources = [...TREE]
     .filter(([path]) => path.endsWith(".ts") && folders.some((folder) => path.startsWith(folder)))

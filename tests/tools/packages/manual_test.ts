@@ -6,7 +6,7 @@ import { WAYS } from "../../support/harness/install/ways.ts";
 import { planRelease } from "../../../tools/release/plan.ts";
 import { readTree } from "../../../tools/tidy/tree.ts";
 
-Deno.test("the long tests run the lines with which the manual installs", () => {
+Deno.test("every install command in the docs is covered by the long installation tests", () => {
   const shown = ["docs/installation.md", "cli/README.md"].flatMap((path) => readBlocks(path))
     .flatMap((block) => block.split("\n")).filter((line) => / (?:install|add|link)\b/.test(line));
   assertEquals(shown.length, 9);
@@ -22,7 +22,7 @@ Deno.test("each package has a README with a snippet, and without relative links"
   }
 });
 
-Deno.test("tasks, image and manual give nodes the same flags of V8", () => {
+Deno.test("the Deno tasks, the Dockerfile and the docs all use the same V8 flags", () => {
   const { raftkv, install, cluster } = project.tasks;
   for (
     const text of [
@@ -39,7 +39,7 @@ Deno.test("tasks, image and manual give nodes the same flags of V8", () => {
   assertStringIncludes(read("docs/installation.md"), ",DENO_V8_FLAGS");
 });
 
-Deno.test("npm builds the command with the version of Deno that runs it", () => {
+Deno.test("package.json's prepare script uses the same Deno version as its peerDependencies", () => {
   const { scripts, peerDependencies } = JSON.parse(read("package.json"));
   assertStringIncludes(scripts.prepare, ` deno@${peerDependencies.deno} `);
 });

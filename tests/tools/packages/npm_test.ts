@@ -6,7 +6,7 @@ import { Project } from "../../support/harness/install/project.ts";
 import { needs } from "../../support/needs.ts";
 
 Deno.test(
-  "[system] tsc --strict takes the clients in ESM and CommonJS",
+  "[system] the npm client packages compile under tsc --strict and run as ESM and CommonJS",
   needs("npm", "node", "tar"),
   async () => {
     await using project = new Project();

@@ -2,7 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { connectTls } from "../../../transport/tls/connect.ts";
 import { until } from "../../support/harness/until.ts";
 
-Deno.test("a dial of a frozen server that is given up closes its socket, also without a CA file", async () => {
+Deno.test("aborting connectTls during a stalled TLS handshake closes the socket, even without a CA file", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const attempt = new AbortController();
   const url = `https://127.0.0.1:${listener.addr.port}`;

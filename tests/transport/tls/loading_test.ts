@@ -10,7 +10,7 @@ interface Module {
 }
 
 Deno.test(
-  "[system] the server loads the libraries for rare signatures only on demand",
+  "[system] the server does not statically import the libraries for rare signature algorithms",
   slow,
   async () => {
     const root = import.meta.resolve("@raftkv/server");

@@ -33,7 +33,7 @@ function edited(der: Uint8Array, edit: (fields: Uint8Array[]) => Uint8Array[], k
 
 const [SERIAL, ISSUER, SUBJECT, EXTENSIONS] = [1, 3, 5, 7];
 
-Deno.test("a remembered verdict costs no signature, and holds only within the dates of the path", () => {
+Deno.test("a cached certificate verdict skips signature checks and applies only within the chain's validity dates", () => {
   const trust = new Trust(ca.cert);
   const { startsMs } = parseCertificate(leaf)!;
   const { expiresMs } = parseCertificate(root)!;
@@ -46,7 +46,7 @@ Deno.test("a remembered verdict costs no signature, and holds only within the da
   assertMatch(reasonOf(trust, [leaf], startsMs - 1), /not valid before/);
 });
 
-Deno.test("a verdict for one role or host does not count for another", () => {
+Deno.test("a cached certificate verdict is not reused for another role or host name", () => {
   const trust = new Trust(ca.cert);
   const kindAt = (host: string) =>
     trust.judge({ chain: () => [leaf], role: { kind: "server", host } }, Date.now()).kind;
@@ -54,15 +54,19 @@ Deno.test("a verdict for one role or host does not count for another", () => {
   assertEquals(["kv.test", "other.test"].map(kindAt), ["accepted", "refused"]);
 });
 
-Deno.test("the remembered verdicts are bounded, and a stranger adds none", heavy, () => {
-  const trust = new Trust(cert);
-  reasonOf(trust, [root]);
-  assertEquals(trust.counts.decisions, 0);
-  for (let at = 0; at <= DECISIONS_MAX; at++) reasonOf(trust, [leaf, utf8(`${at}`)]);
-  assertEquals(trust.counts.decisions, DECISIONS_MAX);
-});
+Deno.test(
+  "the certificate verdict cache is bounded, and an untrusted certificate adds no entry",
+  heavy,
+  () => {
+    const trust = new Trust(cert);
+    reasonOf(trust, [root]);
+    assertEquals(trust.counts.decisions, 0);
+    for (let at = 0; at <= DECISIONS_MAX; at++) reasonOf(trust, [leaf, utf8(`${at}`)]);
+    assertEquals(trust.counts.decisions, DECISIONS_MAX);
+  },
+);
 
-Deno.test("a check that throws refuses", () => {
+Deno.test("Trust.judge rejects the peer if reading its certificate chain throws", () => {
   const chain = () => {
     throw new Error("gone");
   };
@@ -79,7 +83,7 @@ Deno.test("a certificate with any changed byte is refused", () => {
   }
 });
 
-Deno.test("a sound signature does not save an encoding for which the runtime skips the proof of the key", () => {
+Deno.test("a validly signed certificate is rejected if its DER is non-canonical or it has unique identifiers", () => {
   const trust = new Trust(ca.cert);
   const [signed, algorithm, signature] = partsOf(leaf) as [Uint8Array, Uint8Array, Uint8Array];
   const variants = {
@@ -104,7 +108,7 @@ Deno.test("a sound signature does not save an encoding for which the runtime ski
   assertMatch(reasonOf(trust, [withId]), /unique identifiers/);
 });
 
-Deno.test("a chain with countless paths costs a bounded number of signatures", () => {
+Deno.test("a certificate chain with very many candidate paths is rejected after a bounded number of signature checks", () => {
   const stranger = createAuthority().key;
   const nameOf = (level: number) =>
     level === 0
@@ -128,7 +132,7 @@ Deno.test("a chain with countless paths costs a bounded number of signatures", (
   }
 });
 
-Deno.test("of two certificates of one CA, the valid one counts, in either order", () => {
+Deno.test("with an expired and a valid certificate for the same CA, the valid one is used, in either order", () => {
   const past = sequence(...["200101000000Z", "210101000000Z"].map((it) => tagged(0x17, utf8(it))));
   const both = [edited(root, (all) => all.with(4, past)), root].map((der) =>
     parseCertificate(der)!
@@ -139,7 +143,7 @@ Deno.test("of two certificates of one CA, the valid one counts, in either order"
   }
 });
 
-Deno.test("a runtime without the private handle gives the chain by its public method", () => {
+Deno.test("peerChainOf falls back to getPeerCertificate when the socket has no private TLS handle", () => {
   const top: Record<string, unknown> = { raw: root };
   top.issuerCertificate = top;
   const chainOf = (first: object) => peerChainOf({ getPeerCertificate: () => first } as never);

@@ -9,7 +9,7 @@ import { needs } from "../../support/needs.ts";
 import { CLOSED, submitsOnEnter } from "./scene.ts";
 
 Deno.test(
-  "[system] an operator creates a role and a token, and revokes it",
+  "[system] an operator can create a role and a token in the dashboard, then revoke the token and delete the role",
   needs("chromium"),
   async () => {
     await using site = new InProcessCluster();
@@ -87,7 +87,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] Enter beside the prefixes of a role does not save it",
+  "[system] pressing Enter in the role dialog does not submit the form",
   needs("chromium"),
   async () => {
     await using site = new InProcessCluster();

@@ -9,7 +9,7 @@ import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cl
 import { needs } from "../../support/needs.ts";
 
 Deno.test(
-  "[system] the card of clients shows names as text, and needs its right",
+  "[system] the clients panel escapes HTML in client names, and is hidden from a token without permission",
   needs("chromium"),
   async () => {
     await using site = new InProcessCluster();

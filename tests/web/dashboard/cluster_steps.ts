@@ -7,7 +7,7 @@ import { until } from "../../support/harness/until.ts";
 import { CLOSED, type Steps } from "./scene.ts";
 
 export const CLUSTER_STEPS: Steps = {
-  async "the first page has health, rates and the steps of a write"({ page }) {
+  async "the cluster page shows health, rates and a traced write"({ page }) {
     await page.click("Cluster");
     await page.shows("#summary", /^Healthy: n\d leads, and the cluster can lose 1 node\./);
     await page.shows("#charts", /^Writes applied\s+[\d.]+\/s\s+Peak (?!0\/)/);
@@ -22,7 +22,9 @@ export const CLUSTER_STEPS: Steps = {
     await page.click("Back to the cluster");
   },
 
-  async "a change of members is confirmed, and refused if another came first"({ node, page }) {
+  async "a membership change needs confirmation, and is rejected if the membership changed meanwhile"(
+    { node, page },
+  ) {
     using ports = new Ports();
     const [url, moved] = ports.numbers.map((port) => `http://127.0.0.1:${port}`);
     await page.click("Add member");
@@ -51,7 +53,7 @@ export const CLUSTER_STEPS: Steps = {
     assertEquals((await node.client.members()).members.length, 3);
   },
 
-  async "the leadership moves, and the leader dies while the page watches"(
+  async "the page transfers leadership, and shows the failover when the new leader is killed"(
     { cluster, node, page },
   ) {
     const former = await cluster.leader();
@@ -95,7 +97,7 @@ export const CLUSTER_STEPS: Steps = {
     await assertAccessible(page);
   },
 
-  async "without its node the page links to the others"({ node, page }) {
+  async "when its own node is down, the page links to the other nodes"({ node, page }) {
     await node.kill();
     await page.shows("#summary", /^The node does not respond[^]*Open n\d\s*Open n\d$/);
   },

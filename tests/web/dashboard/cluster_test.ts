@@ -21,7 +21,7 @@ function polled(states: readonly (Partial<NodeStatusJson> | null)[], previous?: 
   return clusterOf({ status, members: null, atMs: (previous?.atMs ?? 0) + 1_000 }, previous);
 }
 
-Deno.test("only voters that follow the leader are spare", () => {
+Deno.test("the health headline counts only voters that follow the leader toward the failures it can tolerate", () => {
   const cases: [Parameters<typeof polled>[0], RegExp][] = [
     [[{}], /^Healthy.*no voter to spare/],
     [[{}, {}, {}, {}], /^Healthy.*lose 1 node/],
@@ -35,7 +35,7 @@ Deno.test("only voters that follow the leader are spare", () => {
   for (const [states, headline] of cases) assertMatch(healthOf(polled(states)).headline, headline);
 });
 
-Deno.test("a follower that stores nothing is not spare, and a leader that commits nothing is bad", () => {
+Deno.test("health is degraded when a follower stops storing entries, and bad when the leader stops committing", () => {
   const sound = {
     timeMs: 0,
     unusable: [],
@@ -57,7 +57,7 @@ Deno.test("a follower that stores nothing is not spare, and a leader that commit
   assertEquals([level, headline], ["bad", "Stalled: n1 leads, but no write commits."]);
 });
 
-Deno.test("a node without a quorum advises only what is safe if the others are well", () => {
+Deno.test("a node without a quorum only advises starting the unreachable nodes or repairing the network", () => {
   const { findings } = healthOf(polled([{ role: "candidate", leaderId: null }, null, null]));
   assertEquals(findings.map(({ nodeId, remedy }) => [nodeId, remedy]), [
     ["n2", "Start it, or repair the network to it."],
@@ -65,7 +65,7 @@ Deno.test("a node without a quorum advises only what is safe if the others are w
   ]);
 });
 
-Deno.test("a follower is behind if it lacks entries of the last poll, and gets a forecast", () => {
+Deno.test("a follower that lacks entries committed at the previous poll is reported as behind, with a catch-up estimate", () => {
   const at = (...indexes: number[]) =>
     indexes.map((index) => ({ commitIndex: index, appliedIndex: index }));
   const before = polled(at(5_000, 4_990, 1_000, 4_000));
@@ -76,7 +76,7 @@ Deno.test("a follower is behind if it lacks entries of the last poll, and gets a
   ]);
 });
 
-Deno.test("a longer log than the leader's is marked only on a node that does not follow it", () => {
+Deno.test("a log longer than the leader's is flagged only on a node that is not following that leader", () => {
   const { members, leader } = polled([{ lastIndex: 5 }, { lastIndex: 3 }, { lastIndex: 6 }, {
     lastIndex: 6,
     leaderId: null,
@@ -90,7 +90,7 @@ Deno.test("a longer log than the leader's is marked only on a node that does not
   ]);
 });
 
-Deno.test("no change is offered that would cost the quorum, or that needs a node that is down", () => {
+Deno.test("the dashboard offers no membership change that would lose the quorum or needs a node that is down", () => {
   const cluster = polled([{}, {}, null, { role: "learner" }]);
   const offered = cluster.members.map((member) =>
     memberChanges(cluster, member).map(({ verb }) => verb)
@@ -103,13 +103,13 @@ Deno.test("no change is offered that would cost the quorum, or that needs a node
   ]);
 });
 
-Deno.test("a leader that has yet to notice the loss of its majority offers no change", () => {
+Deno.test("the dashboard offers no membership change when the leader cannot reach a majority", () => {
   const offers = (states: Parameters<typeof polled>[0]) =>
     mayChangeMembers({ ...polled(states), configurationIndex: 1 }, ["members"]);
   assertEquals([offers([{}, {}, null]), offers([{}, null, null])], [true, false]);
 });
 
-Deno.test("the disks of a write work side by side, between queue and apply", () => {
+Deno.test("writeSteps lays out a write's disk syncs in parallel, between the queue and apply steps", () => {
   const timing =
     `queue;dur=1, fsync;dur=2, quorum;dur=3, peer;desc="n3";dur=3, forward;desc="n2";dur=5, total;dur=6`;
   assertEquals(writeSteps(timing, "n1", { members: ["n1", "n2", "n3"] }).map(Object.values), [
@@ -123,7 +123,7 @@ Deno.test("the disks of a write work side by side, between queue and apply", () 
   ]);
 });
 
-Deno.test("the findings of raftkv health are listed, and a critical one is bad", () => {
+Deno.test("healthOf lists the same findings as raftkv health, and a critical finding makes the level bad", () => {
   const cluster = polled([{}]);
   const memory = { usedBytes: 7 * 2 ** 20, historyBytes: 0, quotaBytes: 8 * 2 ** 20 };
   const cases = [
@@ -141,7 +141,7 @@ Deno.test("the findings of raftkv health are listed, and a critical one is bad",
   }
 });
 
-Deno.test("a bar has the highest sample of its ten seconds, and noise stays low on the scale", () => {
+Deno.test("each chart bar shows the maximum of its ten seconds, and the axis rounds up to at least 10", () => {
   const samples = [[400_000, 9], [21_000, 2], [19_000, 3], [9_000, null], [1_000, 1]] as const;
   const rest = { revisionsPerSecond: 0, requestsPerSecond: 0, fsyncMs: null };
   const bars = barsOf(samples.map(([ageMs, requestMs]) => ({ ...rest, ageMs, requestMs })), {

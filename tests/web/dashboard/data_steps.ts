@@ -8,7 +8,7 @@ import { assertAccessible } from "../../process/accessibility.ts";
 import { CLOSED, fill, type Steps } from "./scene.ts";
 
 export const DATA_STEPS: Steps = {
-  async "a record of Deno KV is found, read and edited as its program sees it"(scene) {
+  async "a Deno KV entry is searched, displayed and edited as a JavaScript value"(scene) {
     const { node, page, show } = scene;
     using kv = await openRemote(node.url);
     const user = { name: "Zoë", created: new Date(0), roles: new Set(["admin"]), visits: 3n };
@@ -38,7 +38,9 @@ export const DATA_STEPS: Steps = {
     assertEquals((await kv.get(["users", 1])).value, { ...user, roles: new Set(["admin", "ops"]) });
   },
 
-  async "a new key of a database is typed as in a program, or gets a warning"(scene) {
+  async "a new Deno KV key is entered as an array, and a key that Deno KV cannot see gets a warning"(
+    scene,
+  ) {
     const { node, page, show } = scene;
     await show("keys?prefix=deno/default/'users'/");
     await page.shows("#folder h2", /default\/\s+"users"$/);
@@ -70,7 +72,9 @@ export const DATA_STEPS: Steps = {
     assertEquals((await client.get("flags/f1"))?.lease, undefined);
   },
 
-  async "the history of a key has that key alone, with times"({ node: { client }, page }) {
+  async "a key's history shows only that key's changes, with timestamps"(
+    { node: { client }, page },
+  ) {
     await client.txn().then(put("flags/f1", "off"), put("flags/f12", "other")).commit();
     await page.shows("#key", /off[^]*Changed at\s+revision [\d,]+\s+\d+ \w+ \d{4}, \d\d:/);
     await page.click("History");
@@ -113,7 +117,7 @@ export const DATA_STEPS: Steps = {
     assertEquals((await node.client.get("many/100/0"))?.value, "newer");
   },
 
-  async "the undo of a deletion is offered only while the history has it"({ node, page, show }) {
+  async "undoing a deletion is offered only until its revision is compacted"({ node, page, show }) {
     await node.client.put("brief/a", 1);
     await show("keys?prefix=brief/");
     await page.click("Delete folder…");
@@ -125,7 +129,9 @@ export const DATA_STEPS: Steps = {
     await page.click("Close");
   },
 
-  async "a rollback to a time before the history says so"({ page, show }) {
+  async "a rollback to a time before the retained history shows where the history begins"(
+    { page, show },
+  ) {
     await show("keys?prefix=flags/");
     await page.click("Roll back…");
     await page.fill("How long ago", "9");
@@ -136,7 +142,9 @@ export const DATA_STEPS: Steps = {
     await page.waitFor(CLOSED);
   },
 
-  async "the largest keys and values of etcd's API are shown in part"({ node, page, show }) {
+  async "very large keys and values written through the etcd API are displayed truncated"(
+    { node, page, show },
+  ) {
     const write = async (key: Uint8Array | string, value: Uint8Array) => {
       const bytes = typeof key === "string" ? new TextEncoder().encode(key) : key;
       const body = JSON.stringify({ key: bytes.toBase64(), value: value.toBase64() });

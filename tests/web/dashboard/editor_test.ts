@@ -78,7 +78,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(await save(scene, "long"), DOCUMENT);
   },
 
-  async "text that was JSON gets a warning and its line, and can still be saved"(scene) {
+  async "editing valid JSON into invalid JSON shows a warning with the line, and can still be saved"(
+    scene,
+  ) {
     const { page } = scene;
     await edit(scene, "broken", DOCUMENT);
     await press(page, "ArrowDown ArrowDown End Backspace");
@@ -89,7 +91,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertFalse((await page.textOf("main")).includes("A write, explained"));
   },
 
-  async "YAML has its mistakes at their line, until an undo"(scene) {
+  async "a YAML error is shown with its line, and disappears after undo"(scene) {
     const { page } = scene;
     await edit(scene, "app", "a: 1\nb: 2\n");
     await press(page, "ArrowDown Delete a");
@@ -99,14 +101,14 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(await save(scene, "app"), "a: 1\nb: 2\n");
   },
 
-  async "mixed line ends, a byte-order mark and spaces stay as they are"(scene) {
+  async "editing preserves mixed line endings, a byte-order mark and trailing spaces"(scene) {
     const { page } = scene;
     await edit(scene, "mixed", "\ufeffa \r\nb\n\t\r\nc\r\nd\r\ne");
     await press(page, "Control+a Control+x Control+v Control+Home End x ArrowDown End Enter z");
     assertEquals(await save(scene, "mixed"), "\ufeffa x\r\nb\nz\r\n\t\r\nc\r\nd\r\ne");
   },
 
-  async "typing replaces a selection within the content security policy"(scene) {
+  async "typing replaces a selection without violating the content security policy"(scene) {
     const { page } = scene;
     const cases = [
       ["coloured", "ArrowDown End ArrowLeft Shift+Home 1 2", DOCUMENT.replace('"item 0"', "12")],
@@ -122,7 +124,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(page.errors, []);
   },
 
-  async "a text keeps its layout through an edit in the form JSON"(scene) {
+  async "a text value keeps its whitespace when edited in JSON mode"(scene) {
     const { page } = scene;
     await edit(scene, "layout", '{\r\n\t"a": [1,2]\r\n}\r\n');
     for (const name of ["JSON", "Value"]) await page.click(name);
@@ -131,7 +133,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(await save(scene, "layout"), '{ \r\n\t"a": [1,2]\r\n}\r\n');
   },
 
-  async "the keyboard leaves the editor, and a phone gives it most of the screen"(scene) {
+  async "Tab moves the focus out of the editor, and on a phone the editor fills most of the screen"(
+    scene,
+  ) {
     const { kv, page } = scene;
     await page.emulate({ width: 375, height: 667 });
     await edit(scene, "phone", "");
@@ -145,7 +149,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.emulate({ width: 1360 });
   },
 
-  async "Enter in a field beside a document does not save it"(scene) {
+  async "Enter in another field of the editor dialog does not save the value"(scene) {
     const { kv, page } = scene;
     await edit(scene, "draft", "a:");
     await press(page, "End Enter Tab b");
@@ -170,7 +174,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.click("Cancel");
   },
 
-  async "Enter submits a dialog that holds no document"({ kv, page, show }) {
+  async "Enter submits a dialog that has no editor"({ kv, page, show }) {
     await kv.put("original", "text");
     await show(hrefOfKey("original"));
     await page.shows("#key h2", /original/);
@@ -203,7 +207,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(await save(scene, "selected"), " a\nb \\\\");
   },
 
-  async "a conflict has its first changed line in view, on any screen"(scene) {
+  async "an edit conflict shows its first changed line without scrolling, at any screen size"(
+    scene,
+  ) {
     const { kv, page } = scene;
     const text = Array.from({ length: 900 }, (_, at) => `${at} ${"word ".repeat(40)}`).join("\n");
     const changed = text.replace("\n800 ", "\nearly ").replace("\n850 ", "\nlate ");
@@ -224,7 +230,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     }
   },
 
-  async "a conflict of very many lines begins at the first that differs"(scene) {
+  async "the diff of an edit conflict with very many changed lines starts at the first difference"(
+    scene,
+  ) {
     const { kv, page } = scene;
     const lines = Array.from({ length: 2_000 }, (_, at) => `line ${at}`);
     await edit(scene, "rewritten", lines.join("\n"));
@@ -234,7 +242,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.click("Cancel");
   },
 
-  async "a key is copied and renamed with its bytes and expiry, and overwrites none"(scene) {
+  async "copy and rename keep a key's bytes and expiry, and never overwrite an existing key"(
+    scene,
+  ) {
     const { kv, page, show } = scene;
     await kv.put("taken", "theirs");
     await kv.put("old", Uint8Array.of(0xff), { ttl: 600 });
@@ -268,7 +278,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals((await kv.get("still held"))?.lease, lease.id);
   },
 
-  async "a key of Deno KV is renamed as its program names it"({ url, page, show }) {
+  async "a Deno KV key is renamed by entering the new key as an array"({ url, page, show }) {
     using kv = await openRemote(url);
     await kv.set(["users", 1], new Date(0));
     await show("keys?prefix=deno/default/");
@@ -279,7 +289,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals((await kv.get(["users", 2])).value, new Date(0));
   },
 
-  async "folders end at a colon or a full stop on request"({ kv, page, show }) {
+  async "the folder separator can be switched to a colon or a period"({ kv, page, show }) {
     const keys = ["r/cache:page:1", "r/cache:page:2", "r/cache:db.host", "r/cache:db.port", "r/z"];
     await kv.txn().then(...keys.map((key) => put(key, 1))).commit();
     await show("keys?prefix=r/");
@@ -295,7 +305,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.shows("#folder tbody", /^cache:db\.\s+2 keys/);
   },
 
-  async "a search finds a full name in its folder, in any case unless asked"({ kv, page, show }) {
+  async "search matches a full key name within a folder, and ignores case unless Match case is on"(
+    { kv, page, show },
+  ) {
     await kv.txn().then(put("users/77", "Zoë"), put("users/78", "Ada")).commit();
     for (const search of ["users/77", "USERS/77", "ZOË"]) {
       await page.goto(
@@ -312,7 +324,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
 };
 
 Deno.test(
-  "[system] the editor, folders and search of the dashboard",
+  "[system] the dashboard's value editor, folder view and key search work in a real browser",
   needs("chromium"),
   async (test) => {
     await using site = new InProcessCluster();

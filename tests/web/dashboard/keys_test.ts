@@ -61,7 +61,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.shows("#key pre", /^00000000 {2}6b 38 73/);
   },
 
-  async "keys and changes go back to a time"({ kv, page, show }) {
+  async "the keys and changes pages can show the store as of an earlier time"({ kv, page, show }) {
     const { revision } = await kv.put("mode", "first");
     const { timeMs } = await kv.diff({ from: revision, revision });
     const second = Math.floor(timeMs! / 1_000);
@@ -101,13 +101,17 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await assertAccessible(page);
   },
 
-  async "a key that is older than the history says so"({ kv, page, show }) {
+  async "a key last changed before the compacted revision shows only a lower bound for its age"(
+    { kv, page, show },
+  ) {
     await kv.compact((await kv.put("later", 1)).revision);
     await show("keys");
     await page.shows("#folder tbody", /mode\s+second\s+6 B\s+over \d+ (?:s|min)/);
   },
 
-  async "a draft outlasts Escape, another page and its key, and keeps CRLF"({ kv, page, show }) {
+  async "an unsaved draft survives Escape, navigation and the deletion of its key, and keeps CRLF"(
+    { kv, page, show },
+  ) {
     const asksToStay = () =>
       page.evaluate(`!dispatchEvent(new Event("beforeunload", { cancelable: true }))`);
     await kv.put("hosts", "one\r\n");
@@ -126,7 +130,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertFalse(await asksToStay());
   },
 
-  async "the editor refuses a lossy form and a taken name, and Cancel discards"({ page }) {
+  async "the editor rejects a lossy format switch and an existing key name, and Cancel discards the draft"(
+    { page },
+  ) {
     await page.click("New key");
     await page.fill("Key", "hosts");
     await page.click("Bytes");
@@ -143,7 +149,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.click("Cancel");
   },
 
-  async "an old browser is told so, and saves text"({ page }) {
+  async "an outdated browser gets an update notice and can still save text"({ page }) {
     await page.evaluate("delete Uint8Array.prototype.toHex");
     await page.shows("main", /Update this browser/);
     await page.click("Edit");
@@ -173,16 +179,20 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 };
 
-Deno.test("[system] the keys in the dashboard", needs("chromium"), async (test) => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ data: ":memory:", "quota-bytes": `${8 * 2 ** 20}` });
-  await using kv = connect({ endpoints: [node.url], timeoutMs: 60_000 });
-  await using page = await BrowserPage.open(`${node.url}/`);
-  await page.emulate({ width: 1360 });
-  const show = (fragment: string) => page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
-  for (const [name, step] of Object.entries(STEPS)) {
-    // A step begins where the one before it has ended.
-    if (!await test.step(name, () => step({ kv, page, show }))) return;
-  }
-  assertEquals(page.errors, []);
-});
+Deno.test(
+  "[system] the dashboard's keys page lists, shows, edits and deletes keys in a real browser",
+  needs("chromium"),
+  async (test) => {
+    await using site = new InProcessCluster();
+    const node = await site.start({ data: ":memory:", "quota-bytes": `${8 * 2 ** 20}` });
+    await using kv = connect({ endpoints: [node.url], timeoutMs: 60_000 });
+    await using page = await BrowserPage.open(`${node.url}/`);
+    await page.emulate({ width: 1360 });
+    const show = (fragment: string) => page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
+    for (const [name, step] of Object.entries(STEPS)) {
+      // A step begins where the one before it has ended.
+      if (!await test.step(name, () => step({ kv, page, show }))) return;
+    }
+    assertEquals(page.errors, []);
+  },
+);

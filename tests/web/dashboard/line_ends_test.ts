@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { withLineEndsOf } from "../../../web/dashboard/keys/line_ends.ts";
 
-Deno.test("each line that stays or changes keeps its end, and a new one gets the usual", () => {
+Deno.test("withLineEndsOf keeps each existing line's LF or CRLF, and gives new lines the most common ending", () => {
   const cases = {
     "a\nb\nc\nd": "a\r\nb\nc\r\nd",
     "A\nB\nc\nd\n": "A\r\nB\nc\r\nd\r\n",
@@ -15,7 +15,7 @@ Deno.test("each line that stays or changes keeps its end, and a new one gets the
   }
 });
 
-Deno.test("lines keep their ends wherever others are deleted", () => {
+Deno.test("withLineEndsOf keeps the line endings of the remaining lines when others are deleted", () => {
   const line = fc.record({ end: fc.constantFrom("\n", "\r\n"), stays: fc.boolean() });
   fc.assert(fc.property(fc.array(line), (lines) => {
     const all = lines.map(({ end }, at) => `${at}${end}`);
@@ -24,7 +24,7 @@ Deno.test("lines keep their ends wherever others are deleted", () => {
   }));
 });
 
-Deno.test("lines keep their ends when a word is replaced in thousands of them", () => {
+Deno.test("withLineEndsOf keeps each line ending when a word is replaced in 5,000 lines", () => {
   const original = Array.from({ length: 5_000 }, (_, at) => `old ${at}${at % 3 ? "" : "\r"}\n`)
     .join("");
   const changed = original.replaceAll("old", "new");

@@ -7,7 +7,7 @@ import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 
 Deno.test(
-  "[system] the dashboard reads and writes under a path, and stays there",
+  "[system] a dashboard mounted under a path prefix reads and writes keys, and requests nothing outside the prefix",
   needs("chromium"),
   async () => {
     await using kv = await RaftKV.open();

@@ -7,7 +7,7 @@ import { until } from "../../support/harness/until.ts";
 import { needs } from "../../support/needs.ts";
 
 Deno.test(
-  "[system] a newcomer is told who leads and why, and stops the leader in the playground",
+  "[system] the dashboard explains which node leads and why, and links to a playground run that stops the leader",
   needs("chromium"),
   async () => {
     await using place = new ClusterTask();

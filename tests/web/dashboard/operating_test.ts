@@ -28,7 +28,7 @@ async function assertFirstScreen(page: BrowserPage, action: string): Promise<voi
 }
 
 Deno.test(
-  "[system] a leader that died before the page was opened",
+  "[system] the dashboard shows since when a former leader has been down, and how to bring it back or replace it",
   needs("chromium"),
   async (test) => {
     await using cluster = await Cluster.startSteady();
@@ -46,7 +46,7 @@ Deno.test(
       (await raftkv(["health", "--endpoints", nodes.map(({ url }) => url).join()])).stdout;
     const EXACT = new RegExp(`${dead.id} does not respond\\. Since (\\S+) \\(\\d+ \\w+\\)`);
 
-    await test.step("the first screen says since when, as raftkv health does", async () => {
+    await test.step("the first screen shows since when the node is down, matching raftkv health", async () => {
       await page.shows("#summary", /^Degraded/);
       await page.shows("#summary", EXACT);
       const since = await page.evaluate<string>(`document.querySelector(".problem time").dateTime`);
@@ -57,7 +57,7 @@ Deno.test(
       assertFalse(/What if|Why n\d leads|majority/.test(await page.textOf("main")));
     });
 
-    await test.step("the main action leads to the steps, and on to a replacement", async () => {
+    await test.step("the primary button opens the recovery steps, which link to replacing the node", async () => {
       await page.click(`Bring ${dead.id} back…`);
       await page.shows("dialog", new RegExp(`Start it[^]*raftkv health --node ${dead.url}`));
       await assertAccessible(page);
@@ -78,7 +78,7 @@ Deno.test(
       await page.shows("#summary", EXACT);
     });
 
-    await test.step("a node that has started later says that it may be longer", async () => {
+    await test.step("a node restarted after the outage began shows the downtime as a lower bound", async () => {
       await node!.kill();
       node!.start();
       await page.shows("#summary", /does not respond\. Since \S+ or earlier \(at least \d+ \w+\)/);
@@ -89,44 +89,48 @@ Deno.test(
   },
 );
 
-Deno.test("[system] a store that fills up", needs("chromium"), async (test) => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ ...site.closed, "quota-bytes": `${2 ** 20}` });
-  const client = site.connect(node, { token: site.root });
-  const { token } = await client.auth.createToken("ada", { roles: ["root"] });
-  await using page = await BrowserPage.open(`${node.url}/`);
-  await page.fill("Token", token);
-  await page.click("Sign in");
+Deno.test(
+  "[system] the dashboard warns as the store nears its quota, and links to the largest keys once it is full",
+  needs("chromium"),
+  async (test) => {
+    await using site = new InProcessCluster();
+    const node = await site.start({ ...site.closed, "quota-bytes": `${2 ** 20}` });
+    const client = site.connect(node, { token: site.root });
+    const { token } = await client.auth.createToken("ada", { roles: ["root"] });
+    await using page = await BrowserPage.open(`${node.url}/`);
+    await page.fill("Token", token);
+    await page.click("Sign in");
 
-  await test.step("the header says who is signed in", async () => {
-    await page.shows("header", /Signed in as ada/);
-  });
-
-  await test.step("a quiet chart has a scale, and keeps its last figure", async () => {
-    await until("a sampled request", async () => {
-      await client.put("small", 1);
-      return /Latest latency\s+[\d.]+ ms/.test(await page.textOf("#charts"));
+    await test.step("the header says who is signed in", async () => {
+      await page.shows("header", /Signed in as ada/);
     });
-    await page.shows(
-      "#charts",
-      /Requests to n1\s+0\/s[^]*Latest latency\s+[\d.]+ ms\s+Peak [\d.]+ ms\s+[125],?0+ ms\s+5 min/,
-    );
-  });
 
-  await test.step("memory near its quota says so in words", async () => {
-    assertFalse(/full/i.test(await page.textOf("#store")));
-    await client.put("large", "v".repeat(880_000));
-    await page.shows("#store", /Memory\s+[\d.]+ KiB of 1 MiB\s+Nearly full: 8\d%/);
-  });
+    await test.step("an idle chart has a scale and keeps showing the latest latency", async () => {
+      await until("a sampled request", async () => {
+        await client.put("small", 1);
+        return /Latest latency\s+[\d.]+ ms/.test(await page.textOf("#charts"));
+      });
+      await page.shows(
+        "#charts",
+        /Requests to n1\s+0\/s[^]*Latest latency\s+[\d.]+ ms\s+Peak [\d.]+ ms\s+[125],?0+ ms\s+5 min/,
+      );
+    });
 
-  await test.step("the main action of a full store leads to the largest keys", async () => {
-    await client.put("more", "v".repeat(160_000));
-    await page.shows("#summary", /^Full[^]*store is full.* Since \S+ or earlier[^]*raftkv du/);
-    await page.shows("#store", /Full: \d+%/);
-    await page.shows("#events", /^Recent events\s+n1 found the store full/);
-    await assertFirstScreen(page, "Find the largest keys");
-    await page.click("Find the largest keys");
-    assertEquals(await page.evaluate("location.hash"), "#keys?sort=size");
-  });
-  assertEquals(page.errors, []);
-});
+    await test.step("memory use near the quota is labelled Nearly full", async () => {
+      assertFalse(/full/i.test(await page.textOf("#store")));
+      await client.put("large", "v".repeat(880_000));
+      await page.shows("#store", /Memory\s+[\d.]+ KiB of 1 MiB\s+Nearly full: 8\d%/);
+    });
+
+    await test.step("the main action of a full store leads to the largest keys", async () => {
+      await client.put("more", "v".repeat(160_000));
+      await page.shows("#summary", /^Full[^]*store is full.* Since \S+ or earlier[^]*raftkv du/);
+      await page.shows("#store", /Full: \d+%/);
+      await page.shows("#events", /^Recent events\s+n1 found the store full/);
+      await assertFirstScreen(page, "Find the largest keys");
+      await page.click("Find the largest keys");
+      assertEquals(await page.evaluate("location.hash"), "#keys?sort=size");
+    });
+    assertEquals(page.errors, []);
+  },
+);

@@ -12,7 +12,7 @@ import { CLOSED } from "./scene.ts";
 const HOUR_MS = 3_600_000;
 
 Deno.test(
-  "[system] an operator finds, retries and discards failed jobs",
+  "[system] an operator can find, retry and discard failed queue messages in the dashboard",
   needs("chromium"),
   async (test) => {
     await using site = new InProcessCluster();
@@ -27,12 +27,12 @@ Deno.test(
     };
     const newestId = async () => (await page.shows(".messages li", /attempt · (\S+)/))[1];
 
-    await test.step("without a queue the page says how one begins", async () => {
+    await test.step("with no queues, the page explains how to create one", async () => {
       await signIn(site.root);
       await page.shows("main", /There are no queues\. .*enqueue/);
     });
 
-    await test.step("the page of the cluster leads to a queue that is stuck", async () => {
+    await test.step("the cluster page links to a stuck queue", async () => {
       const time = new Date(Date.now() - 3 * HOUR_MS).toISOString();
       await images.set(["raftkv:queue", "ready", time, "0", "0"], { value: { file: "a.png" } });
       await images.enqueue("later", { delay: HOUR_MS });
@@ -43,7 +43,7 @@ Deno.test(
       await page.shows("#oldest", /No listener is taking messages[^]*\{ file: "a\.png" \}/);
     });
 
-    await test.step("failed messages have their errors, as text, in pages", async () => {
+    await test.step("failed messages are paginated and show their errors with HTML escaped", async () => {
       await failAll(mail, Array.from({ length: 24 }, (_, at) => at));
       await failAll(mail, [{ to: "<img src=x>", n: 1n }], { error: "<img src=x>\u202e" });
       await page.click("Cluster");
@@ -74,7 +74,7 @@ Deno.test(
       await page.shows(".messages", /^Error: No route to host/);
     });
 
-    await test.step("discarding asks first", async () => {
+    await test.step("discarding a message asks for confirmation", async () => {
       const id = await newestId();
       for (const name of [`Discard ${id}`, "Cancel"]) await page.click(name);
       await page.waitFor(CLOSED);
@@ -84,7 +84,7 @@ Deno.test(
       await page.shows("#queue-list", /23$/);
     });
 
-    await test.step("a change of all messages spares those that fail after the question", async () => {
+    await test.step("Retry all skips messages that fail after the confirmation dialog opened", async () => {
       await page.click("Retry all");
       await page.shows("dialog", /^Retry 23 failed messages of mail\?/);
       await assertAccessible(page);
@@ -94,7 +94,7 @@ Deno.test(
       assertEquals([(await drain(mail)).length, (await mail.queueStats()).failed], [23, 1]);
     });
 
-    await test.step("a token that may only read one queue sees that, and no action", async () => {
+    await test.step("a token that can only read one queue sees only that queue, and no action buttons", async () => {
       const { auth } = site.connect(node, { token: site.root });
       await auth.putRole("mail", { read: ["deno/mail/'raftkv:queue'/"] });
       await page.click("Sign out");

@@ -10,7 +10,9 @@ import { CLOSED, fill, type Steps } from "./scene.ts";
 const MARKUP = `<img src=x onerror="document.title='run'">&a=#+%`;
 
 export const STORE_STEPS: Steps = {
-  async "keys and values that look like markup stay text, and appear live"({ node, page, show }) {
+  async "keys and values containing HTML are displayed as text, and appear without a reload"(
+    { node, page, show },
+  ) {
     await page.click("Keys");
     await page.shows("#folder", /no keys here/);
     await node.client.txn().then(put(MARKUP, MARKUP), put("\u202egpj.exe", 1)).commit();
@@ -48,7 +50,9 @@ export const STORE_STEPS: Steps = {
     await page.waitFor(`document.activeElement.matches("#key h2")`);
   },
 
-  async "a new key keeps its digits, and is written once if the response is lost"({ node, page }) {
+  async "a new JSON value keeps its large integer exactly, and a retry after a lost response writes it once"(
+    { node, page },
+  ) {
     await page.click("New key");
     await page.fill("Key", "app/id");
     await page.fill("Value", "[12345678901234567890");
@@ -71,7 +75,9 @@ export const STORE_STEPS: Steps = {
     assertEquals((await node.client.get("app/id"))?.version, 1);
   },
 
-  async "an outcome stays unknown after a refused repeat, and an edit ends the repeats"({ page }) {
+  async "an unknown write outcome stays unknown after a rejected retry, and editing removes the retry button"(
+    { page },
+  ) {
     await page.click("Edit");
     await page.evaluate(`{
       const real = fetch;
@@ -93,7 +99,9 @@ export const STORE_STEPS: Steps = {
     await page.waitFor(CLOSED);
   },
 
-  async "an edit loses against another, and keeps the text and the lease"({ node, page, show }) {
+  async "saving after a concurrent write shows a conflict, and overwriting keeps the draft and the lease"(
+    { node, page, show },
+  ) {
     const { client } = node;
     await client.put("app/mode", "first");
     await show(hrefOfKey("app/mode"));
@@ -114,7 +122,7 @@ export const STORE_STEPS: Steps = {
     assertEquals((await client.get("app/mode"))?.lease, theirs?.lease);
   },
 
-  async "a deleted key is still in the past, which is read-only"({ node, page }) {
+  async "a deleted key is still visible at an old revision, in a read-only view"({ node, page }) {
     const { modRevision } = (await node.client.get("app/mode"))!;
     await page.click("Delete");
     await page.shows("dialog", /Delete app\/mode\?/);
@@ -169,7 +177,9 @@ export const STORE_STEPS: Steps = {
     assertEquals((await client.delete("app/lock")).deleted, 1);
   },
 
-  async "leases count down while nothing is written, and holders have names"({ node, page }) {
+  async "lease TTLs count down without writes, and election leaders are shown by name"(
+    { node, page },
+  ) {
     await using elected = await node.client.elect("a/b", { value: "worker-3", ttl: 3_600 });
     await node.client.put("cache", "", { ttl: 100 });
     await page.click("Leases");
@@ -180,7 +190,7 @@ export const STORE_STEPS: Steps = {
     await until("the lease to run down", async () => await left() < first);
   },
 
-  async "a paused page has no timer"({ page }) {
+  async "pausing live updates clears the page's polling timer"({ page }) {
     await page.evaluate(`{
       const clear = clearInterval;
       clearInterval = (timer) => clear(globalThis.cleared = timer);

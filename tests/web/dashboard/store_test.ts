@@ -24,28 +24,34 @@ const stored = (encoding: Encoding) => (text: string) => ({
   encoding,
 });
 
-Deno.test("a value that is edited without a change is stored as it was", heavy, async () => {
-  const { put, request } = appUnderTest();
-  const values = fc.oneof(
-    fc.string({ unit: fc.constantFrom(...'a"\\\r\n\t\0\ufeff\u202e') }).map(stored("text")),
-    fc.json().map((json) => `{"b":${json},"1":1e400,"b":12345678901234567890}`).map(stored("json")),
-    fc.constant(stored("json")('{"a":[1.5,"é"]}')),
-    fc.constant(stored("json")('["\u2028","\\u00e9\\/"]')),
-    fc.uint8Array({ size: "medium" }).map((bytes) => ({ bytes, encoding: "bytes" as const })),
-  );
-  await fc.assert(
-    fc.asyncProperty(values, fc.constantFrom("a", "deno/a/'b'"), async (value, key) => {
-      await put("/v1/kv/a", `{${valueFields(parseDraft(draftOf(value, key)))}}`);
-      const response = await request("/v1/kv/a", {
-        headers: { accept: "application/octet-stream" },
-      });
-      assertEquals(await response.bytes(), value.bytes);
-      assertEquals(response.headers.get("raftkv-encoding"), value.encoding);
-    }),
-  );
-});
+Deno.test(
+  "a value opened in the editor and saved unchanged keeps its exact bytes and encoding",
+  heavy,
+  async () => {
+    const { put, request } = appUnderTest();
+    const values = fc.oneof(
+      fc.string({ unit: fc.constantFrom(...'a"\\\r\n\t\0\ufeff\u202e') }).map(stored("text")),
+      fc.json().map((json) => `{"b":${json},"1":1e400,"b":12345678901234567890}`).map(
+        stored("json"),
+      ),
+      fc.constant(stored("json")('{"a":[1.5,"é"]}')),
+      fc.constant(stored("json")('["\u2028","\\u00e9\\/"]')),
+      fc.uint8Array({ size: "medium" }).map((bytes) => ({ bytes, encoding: "bytes" as const })),
+    );
+    await fc.assert(
+      fc.asyncProperty(values, fc.constantFrom("a", "deno/a/'b'"), async (value, key) => {
+        await put("/v1/kv/a", `{${valueFields(parseDraft(draftOf(value, key)))}}`);
+        const response = await request("/v1/kv/a", {
+          headers: { accept: "application/octet-stream" },
+        });
+        assertEquals(await response.bytes(), value.bytes);
+        assertEquals(response.headers.get("raftkv-encoding"), value.encoding);
+      }),
+    );
+  },
+);
 
-Deno.test("another form shows the same value, or is refused", () => {
+Deno.test("convert shows a stored value as text, JSON or hex bytes, and rejects a lossy conversion", () => {
   const table: [Encoding, string, Encoding, string | undefined][] = [
     ["bytes", "hi", "text", "hi"],
     ["text", "12", "bytes", "31 32"],
@@ -64,7 +70,7 @@ Deno.test("another form shows the same value, or is refused", () => {
   }
 });
 
-Deno.test("typed JSON and digits may get their form afterwards, and never become text", () => {
+Deno.test("switching a new draft's format keeps typed JSON or hex as typed, and decodes it when switching to text", () => {
   const table: [Encoding, string, Encoding, string | undefined][] = [
     ["text", "[1,", "json", "[1,"],
     ["text", "00 ff", "bytes", "00 ff"],
@@ -82,21 +88,21 @@ Deno.test("JSON is shown without needless escapes", () => {
   assertEquals(display(stored("json")('["\\u00e9\\/"]')), '[\n  "é/"\n]');
 });
 
-Deno.test("names that differ only in white space look different", () => {
+Deno.test("key names that differ only in whitespace are displayed differently", () => {
   assertEquals(
     ["a b", "a ", " a", "a  b", "a\u00a0b"].map((name) => nameWithin("f/", `f/${name}`)),
     ["a b", '"a "', '" a"', '"a\\u0020 b"', '"a\\u00a0b"'],
   );
 });
 
-Deno.test("a draft that is not of its encoding is refused", () => {
+Deno.test("parseDraft throws SyntaxError for invalid hex or invalid JSON", () => {
   for (const text of ["0", "zz"]) {
     assertThrows(() => parseDraft({ text, form: "bytes" }), SyntaxError, "hexadecimal");
   }
   assertThrows(() => parseDraft({ text: `1,"ttl":1`, form: "json" }), SyntaxError, "not JSON");
 });
 
-Deno.test("characters that reorder a value are shown as escapes", () => {
+Deno.test("bidirectional override characters in a value are displayed as escapes", () => {
   assertEquals(display(stored("text")("a\n\u202eb")), `a\n"\\u202eb"`);
   assertEquals(display(stored("json")(`["\u202e"]`)), `[\n  "\\u202e"\n]`);
 });
@@ -111,14 +117,14 @@ Deno.test("binary values are shown as hexdump -C shows them, also if they are UT
   assertEquals(display(value, "text"), "k8s·····v1··Pod·é");
 });
 
-Deno.test("a link carries any key, and a damaged one opens the first page", () => {
+Deno.test("any ASCII key round-trips through a dashboard link, and a malformed link opens the default page", () => {
   fc.assert(fc.property(fc.string({ unit: "binary-ascii", minLength: 1 }), (key) => {
     assertEquals(parseRoute(new URL(hrefOfKey(key), "http://node.test").hash).key, key);
   }));
   assertEquals(parseRoute("#constructor?revision=-1&from=%"), parseRoute(""));
 });
 
-Deno.test("the oldest key of a queue holds the lock", () => {
+Deno.test("queuesOf reports the key with the lowest createRevision as the lock holder", () => {
   const keys = Object.entries({ "a%2F/1": 9, "a%2F/2": 7, "%/3": 8, stray: 2 }).map((
     [rest, at],
   ) => (
@@ -130,12 +136,12 @@ Deno.test("the oldest key of a queue holds the lock", () => {
   ]);
 });
 
-Deno.test("the prefixes of a token are offered without overlap", () => {
+Deno.test("coveredParts returns a token's prefixes within a folder without overlaps", () => {
   assertEquals(coveredParts(["b", "a/x/", "a/"], ""), ["a/", "b"]);
   assertEquals(coveredParts(["b", "a/"], "a/y/"), ["a/y/"]);
 });
 
-Deno.test("the prefixes of a role that is edited without a change stay as they are", () => {
+Deno.test("a role's prefixes round-trip through the role editor's text lines", () => {
   const prefix = fc.oneof(
     fc.string({ unit: fc.constantFrom(...'a* "\n\r\\') }),
     fc.constantFrom("deno/a/[1]", "deno/a/'b'/"),

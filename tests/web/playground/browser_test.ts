@@ -15,7 +15,9 @@ import { LESSON_STEPS } from "./lesson_steps.ts";
 
 /** Each step continues where the one before it ends. */
 const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
-  "the dashboard's what if plays on a model of the cluster": async (page) => {
+  "the dashboard's what-if link simulates a node failure on a model of the live cluster": async (
+    page,
+  ) => {
     await page.click("How this cluster works");
     await page.click("What if n2 stops?");
     await page.select("Speed", "16");
@@ -23,7 +25,7 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await page.shows("#logs", /n1.*n2\s+down.*n3/s);
   },
 
-  "a newcomer kills the leader and is told why nothing was lost": async (page) => {
+  "after the user kills the leader, the page explains why no write was lost": async (page) => {
     await page.goto(await page.evaluate("location.origin"));
     await page.click("Playground");
     await page.shows("nav [aria-current=true]", /Lessons/);
@@ -42,7 +44,9 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     );
   },
 
-  "the keyboard steps back, and an action there starts a second future": async (page) => {
+  "the left arrow key steps back, and an action there starts a second timeline branch": async (
+    page,
+  ) => {
     const [, index] = await page.shows("#position", /event (\d+)/);
     await page.press("ArrowLeft");
     await page.shows("#position", new RegExp(`event ${Number(index) - 1} `));
@@ -52,7 +56,7 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await assertAccessible(page);
   },
 
-  "the address replays to the same digest, in the browser and in Deno": async (page) => {
+  "the page's URL replays to the same state digest, in the browser and in Deno": async (page) => {
     const [, digest] = await page.shows("#position", /digest (\S+)/);
     await page.waitFor(`location.hash.endsWith("${digest}")`);
     const link = await page.evaluate<string>("location.href");
@@ -62,13 +66,13 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await page.shows("#position", new RegExp(`digest ${digest}`));
   },
 
-  "nothing plays by itself for a reader who prefers no motion": async (page) => {
+  "nothing autoplays under prefers-reduced-motion": async (page) => {
     await follow(page, "#nodes=3");
     await page.shows("#position", /event 0 /);
     assert(await page.offers("Play"));
   },
 
-  "the sandbox does not load the rules": async (page) => {
+  "the sandbox does not fetch rules.json": async (page) => {
     const asked = `performance.getEntriesByType("resource").map((it) => it.name).join()`;
     assertMatch(await page.evaluate<string>(asked), /main\.js/);
     assertNotMatch(await page.evaluate<string>(asked), /rules\.json/);
@@ -76,7 +80,7 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
 
   ...LESSON_STEPS,
 
-  "a rule that is taken out loses a write, and keeps it once it is back": async (page) => {
+  "disabling a Raft rule loses a write, and re-enabling it keeps the write": async (page) => {
     await page.emulate({ width: 768, isMotionReduced: true });
     await page.click("Take a rule out");
     await page.click("Sync before you acknowledge");
@@ -88,39 +92,40 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await page.shows("#verdict", /^No acknowledged write is lost/);
   },
 
-  "the link that the simulator prints comes to its digest, also on the production store": async (
-    page,
-  ) => {
-    const limits = { stormMsMax: 8_000, without: ["coup"] };
-    let onFiles = 1;
-    const savesFiles = (seed: number) =>
-      planOf(seed).segmentBytesMax && planOf(seed).snapshotLogBytesMin < 1_000;
-    while (!savesFiles(onFiles) || planOf(onFiles).size !== 3) onFiles++;
-    for (const seed of [2, 5, 12, onFiles]) {
-      const report = await runSeed(seed, { workload: KV, ...limits });
-      const lines = failureLines("replicas", {
-        report: { ...report, violation: { invariant: "", evidence: "" } },
-        limits,
-      });
-      await follow(page, /#\S+$/.exec(lines.at(-1)!)![0]);
-      await page.shows("#position", new RegExp(`digest ${report.digest}`));
-    }
-  },
+  "a link printed by the simulator replays to the same digest, also with the production storage":
+    async (
+      page,
+    ) => {
+      const limits = { stormMsMax: 8_000, without: ["coup"] };
+      let onFiles = 1;
+      const savesFiles = (seed: number) =>
+        planOf(seed).segmentBytesMax && planOf(seed).snapshotLogBytesMin < 1_000;
+      while (!savesFiles(onFiles) || planOf(onFiles).size !== 3) onFiles++;
+      for (const seed of [2, 5, 12, onFiles]) {
+        const report = await runSeed(seed, { workload: KV, ...limits });
+        const lines = failureLines("replicas", {
+          report: { ...report, violation: { invariant: "", evidence: "" } },
+          limits,
+        });
+        await follow(page, /#\S+$/.exec(lines.at(-1)!)![0]);
+        await page.shows("#position", new RegExp(`digest ${report.digest}`));
+      }
+    },
 
-  "a seed that fails opens at the broken rule": async (page) => {
+  "a failing seed opens at the event that violates the invariant": async (page) => {
     await follow(page, "#seed=18&bug=early-ack");
     await page.shows("#guide", /Seed 18 fails.*I19/s);
     await page.click("One event back");
     await page.shows("#verdict", /^Every invariant holds/);
   },
 
-  "the logs and the ring shorten the id of a node that has joined alike": async (page) => {
+  "the log view abbreviates the long id of a joined node": async (page) => {
     const nodes = [{ id: "n-0123456789abcdef", role: "leader", voter: true, up: true }];
     await follow(page, `#from=${JSON.stringify({ nodes })}`);
     assertEquals((await page.shows("#logs", /\S+cdef/))[0], "…9abcdef");
   },
 
-  "markup in a bad link stays text": async (page) => {
+  "HTML in an invalid link is displayed as text": async (page) => {
     await follow(page, "#lesson=<img src=x>");
     await page.shows("main", /Cannot open this link\s+There is no lesson "<img src=x>"/);
   },
@@ -130,7 +135,9 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await page.shows("#summary", /n\d leads/);
   },
 
-  "any web server can serve the folder, and the page asks no other": async (page) => {
+  "the playground works from a static folder and requests nothing from other servers": async (
+    page,
+  ) => {
     using folder = new TemporaryDirectory();
     await writeFolder(`${folder.path}/raft`, await readModule("playground"));
     await using server = serveFolder(folder.path, 0);
@@ -146,16 +153,20 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
   },
 };
 
-Deno.test("[system] the playground in a browser", needs("chromium"), async (test) => {
-  await using cluster = await Cluster.start();
-  await using page = await BrowserPage.open("about:blank");
-  await page.emulate({ width: 1440 });
-  await page.goto(cluster.nodes[0]!.url);
-  for (const [name, step] of Object.entries(STEPS)) {
-    if (!await test.step(name, () => step(page))) break;
-  }
-  assertEquals(page.errors, []);
-});
+Deno.test(
+  "[system] the playground's sandbox, lessons and replay links work in a real browser",
+  needs("chromium"),
+  async (test) => {
+    await using cluster = await Cluster.start();
+    await using page = await BrowserPage.open("about:blank");
+    await page.emulate({ width: 1440 });
+    await page.goto(cluster.nodes[0]!.url);
+    for (const [name, step] of Object.entries(STEPS)) {
+      if (!await test.step(name, () => step(page))) break;
+    }
+    assertEquals(page.errors, []);
+  },
+);
 
 async function follow(page: BrowserPage, fragment: string): Promise<void> {
   await page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);

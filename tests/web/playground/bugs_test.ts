@@ -11,7 +11,7 @@ const { Run }: typeof production = await import(
 );
 
 for (const name of BUGS.keys()) {
-  Deno.test(`the bug ${name} breaks an invariant and does harm, and its story needs every action`, () => {
+  Deno.test(`the demo of the injected bug ${name} violates an invariant, does visible harm and has no needless action`, () => {
     const story = storyOf(name, { isFixed: false });
     const { frames } = new Run(story);
     assertEquals(frames[0]!.violation, null);
@@ -26,7 +26,7 @@ for (const name of BUGS.keys()) {
     }
   });
 
-  Deno.test(`without the bug ${name} its story runs as on the production core, and does no harm`, () => {
+  Deno.test(`with the bug ${name} switched off, its demo runs exactly as on the production core and does no harm`, () => {
     const story = storyOf(name, { isFixed: true });
     const { frames, unmetCount } = new Run(story);
     const { violation, harm, digest } = frames.at(-1)!;

@@ -58,25 +58,26 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     assertEquals(await page.evaluate(COUNT_CONTROLS), 5);
   },
 
-  "each of its steps agrees with the picture, with few controls and no new word": async (page) => {
-    const texts = textsOf(BASICS);
-    for (const [at, text] of texts.entries()) {
-      const next = BASICS.steps[at];
-      assertAgrees(text, await page.evaluate<Picture>(READ_PICTURE));
-      assertExplained(await page.evaluate<string>(READ_WORDS), [
-        NAVIGATION,
-        BASICS.title,
-        next ? next.question?.text ?? "" : OFFER,
-        ...texts.slice(0, at + 1),
-      ]);
-      assertLessOrEqual(await page.evaluate<number>(COUNT_CONTROLS), 8);
-      assertEquals(await panelsOf(page), "");
-      if ([0, 2, 5, 12].includes(at)) await assertAccessible(page);
-      if (next) await play(page, next, at);
-    }
-  },
+  "each step of the first lesson matches the diagram, shows few controls and no unexplained word":
+    async (page) => {
+      const texts = textsOf(BASICS);
+      for (const [at, text] of texts.entries()) {
+        const next = BASICS.steps[at];
+        assertAgrees(text, await page.evaluate<Picture>(READ_PICTURE));
+        assertExplained(await page.evaluate<string>(READ_WORDS), [
+          NAVIGATION,
+          BASICS.title,
+          next ? next.question?.text ?? "" : OFFER,
+          ...texts.slice(0, at + 1),
+        ]);
+        assertLessOrEqual(await page.evaluate<number>(COUNT_CONTROLS), 8);
+        assertEquals(await panelsOf(page), "");
+        if ([0, 2, 5, 12].includes(at)) await assertAccessible(page);
+        if (next) await play(page, next, at);
+      }
+    },
 
-  "the reader goes back a step, and asks for all controls and for fewer": async (page) => {
+  "the reader can show all controls, hide them again and go back a step": async (page) => {
     await page.click("Show all controls");
     await page.shows("#position", /digest/);
     assertEquals(await panelsOf(page), "events logs inspector time");
@@ -87,7 +88,9 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     assertEquals(await panelsOf(page), "");
   },
 
-  "a step plays with motion, and the keyboard alone goes through the lesson": async (page) => {
+  "a lesson step plays with animation, and the lesson can be completed by keyboard alone": async (
+    page,
+  ) => {
     await page.click("Lessons");
     await page.click(BASICS.title);
     await page.shows("#step", /^The circle is a node/);
@@ -123,7 +126,9 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     }
   },
 
-  "a step leads to its rule, and the reader takes over": async (page) => {
+  "a lesson step links to its Raft rule and code, and a user action takes over the lesson": async (
+    page,
+  ) => {
     await page.click("Rule E-7 and its code");
     await page.shows("dialog", /A later term.*term_check\.ts:\d+\s+function enterTerm/s);
     await assertAccessible(page);

@@ -24,7 +24,7 @@ function pictureOf(session: Session): Picture {
 }
 
 for (const name of PLAIN_LESSONS) {
-  Deno.test(`each step of the lesson ${name} says what its picture shows`, async () => {
+  Deno.test(`the text of each step of the lesson ${name} matches the diagram at the end of the step`, async () => {
     const session = await openLink(`#lesson=${name}`);
     const ends = [0, ...session.player.recording.stepEnds];
     for (const [at, text] of textsOf(LESSONS.get(name)!).entries()) {
@@ -35,7 +35,7 @@ for (const name of PLAIN_LESSONS) {
     }
   });
 
-  Deno.test(`while a step of the lesson ${name} plays, its text holds at every event`, async () => {
+  Deno.test(`the text of each step of the lesson ${name} matches the diagram at every event during the step`, async () => {
     const session = await openLink(`#lesson=${name}`);
     for (let index = 1; index <= session.player.recording.stepEnds.at(-1)!; index++) {
       session.player.seek(index);
@@ -44,14 +44,14 @@ for (const name of PLAIN_LESSONS) {
   });
 }
 
-Deno.test("a text that differs from the picture, or that cannot be checked, is refused", async () => {
+Deno.test("assertAgrees throws for lesson text that contradicts the diagram or cannot be checked", async () => {
   const picture = pictureOf(await openLink("#lesson=basics"));
   for (const text of ["n1 has x=2.", "n1 is down.", "The client waits.", "n1 stores x=1."]) {
     assertThrows(() => assertAgrees(text, picture));
   }
 });
 
-Deno.test("no event of the first lesson puts a word in the picture that the text has not used", async () => {
+Deno.test("the first lesson's diagram never shows a word that its text has not introduced", async () => {
   const session = await openLink("#lesson=basics");
   const { player } = session;
   for (let index = 0; index <= player.recording.stepEnds.at(-1)!; index++) {
@@ -68,14 +68,14 @@ Deno.test("no event of the first lesson puts a word in the picture that the text
   }
 });
 
-Deno.test("the first lesson brings its ideas one at a time, and none of the later lessons", () => {
+Deno.test("the first lesson introduces its concepts in order, and avoids terms from later lessons", () => {
   const firstUse = (word: RegExp) => textsOf(BASICS).findIndex((text) => word.test(text));
   const uses = [/second machine/, /majority/, /leader/, /election/, /Raft/].map(firstUse);
   assertEquals(uses, [3, 7, 8, 10, 12]);
   assertEquals(firstUse(/\b(log|entry|term|commit|index|heartbeat|cluster|quorum|candidate)/), -1);
 });
 
-Deno.test("a step's parts appear when it begins to play, and go when the reader goes back", async () => {
+Deno.test("diagram elements appear when their lesson step starts playing, and disappear on rewind", async () => {
   const session = await openLink("#lesson=log");
   assertEquals(partsOf(session).has("log"), false);
   session.player.play();
@@ -84,13 +84,13 @@ Deno.test("a step's parts appear when it begins to play, and go when the reader 
   assertEquals(partsOf(session).has("log"), false);
 });
 
-Deno.test("the sandbox, a bug and a lesson that was taken over have all parts", async () => {
+Deno.test("the sandbox, a bug demo and a lesson with user actions show all diagram elements", async () => {
   for (const link of ["", "#bug=early-ack&fixed", "#lesson=basics&do=0+0+kill+n1"]) {
     assertEquals(partsOf(await openLink(link)), ALL_PARTS);
   }
 });
 
-Deno.test("links to the lesson copies open the first lesson, or the event that they name", async () => {
+Deno.test("old #lesson=copies links open the first lesson, or replay to the event that they name", async () => {
   assertEquals((await openLink("#lesson=copies")).story, BASICS);
   const { story, player } = await openLink("#lesson=copies&at=17");
   assertEquals(player.index, 17);

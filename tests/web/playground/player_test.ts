@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { linkTo, openLink } from "../../../web/playground/play/link.ts";
 
-Deno.test("an action in the past starts a second future and keeps the first", async () => {
+Deno.test("an action after rewinding starts a new timeline branch and keeps the original", async () => {
   const { player } = await openLink("");
   player.act("write n1");
   player.seek(60);
@@ -18,7 +18,7 @@ Deno.test("an action in the past starts a second future and keeps the first", as
   assertEquals(player.frame, first[60]);
 });
 
-Deno.test("a link replays moves that were made between events, also inside a lesson", async () => {
+Deno.test("a shared link replays the user's actions to the same state, also inside a lesson", async () => {
   for (const start of ["#nodes=3", "#lesson=split-brain"]) {
     const session = await openLink(start);
     session.player.play();

@@ -36,7 +36,7 @@ function endOf(run: Run): Frame {
 }
 
 for (const [name, lesson] of LESSONS) {
-  Deno.test(`the lesson ${name} happens as it is told, and asks for a guess`, () => {
+  Deno.test(`the lesson ${name} runs as scripted without a violation, and includes a quiz question`, () => {
     endOf(new Run(lesson));
     assert(lesson.steps.some(({ question }) => question?.choices.includes(question.answer)));
   });
@@ -49,16 +49,17 @@ const EFFECTS: Readonly<Record<string, Script>> = {
     node("n2", ({ durableIndex, commitIndex }) => durableIndex === 4 && commitIndex === 3),
     node("n2", ({ appliedIndex }) => appliedIndex === 4),
   ],
-  "a node shows a value once it is on disk, and as committed once it knows that": [
-    "write n1",
-    node("n2", ({ lastIndex, copy }) => lastIndex === 4 && copy?.label === "x=1"),
-    node("n2", ({ copy }) => copy?.label === "x=2" && !copy.isCommitted),
-    node("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
-    "kill n2",
-    node("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
-  ],
+  "a node displays a value once it is on disk, and marks it committed once it learns of the commit":
+    [
+      "write n1",
+      node("n2", ({ lastIndex, copy }) => lastIndex === 4 && copy?.label === "x=1"),
+      node("n2", ({ copy }) => copy?.label === "x=2" && !copy.isCommitted),
+      node("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
+      "kill n2",
+      node("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
+    ],
   "a command whose result is null is acknowledged": ["write n2", told("write", 2)],
-  "a kill loses what is not on disk, and the client cannot know": [
+  "killing the leader loses its unsynced entry, and the client's outcome is unknown": [
     ...["write n1", "kill n1", "restart n1"],
     node("n1", ({ lastIndex }) => lastIndex === 3),
     told("write", 2, { outcome: "unknown" }),
@@ -67,17 +68,21 @@ const EFFECTS: Readonly<Record<string, Script>> = {
     ...["link n2 n1 cut", "link n3 n1 cut", "write n1", holds("n2", 2), is("n1", "follower")],
     ...["link n2 n1 open", told("write", 2)],
   ],
-  "a slow link delays one follower and no client": [
+  "a slow link delays one follower but not the client's response": [
     ...["link n1 n3 slow", "write n1", answered],
     ...[node("n3", ({ lastIndex }) => lastIndex === 3), converged],
   ],
   "a leader whose disk hangs steps down": ["disk n1 hung", "write n1", is("n1", "follower")],
-  "a leader whose disk is full hands over": ["disk n1 full", is("n1", "follower"), converged],
+  "a leader whose disk is full hands over leadership": [
+    "disk n1 full",
+    is("n1", "follower"),
+    converged,
+  ],
   "a frozen leader is replaced": [
     ...["pause n1", node("n2", ({ term }) => term === 2), is("n1", "leader")],
     ...["resume n1", is("n1", "follower")],
   ],
-  "a slow clock at the leader and a fast one at a follower end in a pre-vote": [
+  "a slow leader clock and a fast follower clock make the follower start a pre-vote": [
     ...["clock n1 0.25", "clock n2 4", is("n2", "pre_candidate")],
   ],
 };
@@ -107,24 +112,28 @@ Deno.test("a dropped message does not arrive, and the leader sends it again", ()
   );
 });
 
-Deno.test("no sequence of actions breaks a rule or raises a false alarm", heavy, () => {
-  const actions = [
-    ...["write A", "write A", "read A", "stale-read A", "kill A", "restart A", "restart A"],
-    ...["pause A", "resume A", "resume A", "timeout A", "clock A 4", "clock A 0.25", "clock A 1"],
-    ...["disk A hung", "disk A full", "disk A ok", "disk A ok", "isolate A", "link A B cut"],
-    ...["link A B slow", "heal", "heal", "remove A B"],
-  ];
-  for (let seed = 1; seed <= 25; seed++) {
-    const random = pcg32(seed);
-    const below = (count: number) => Math.floor(random() * count);
-    const script = Array.from({ length: 40 }, () => [
-      actions[below(actions.length)]!.replaceAll(/[AB]/g, () => `n${1 + below(4)}`),
-      () => below(12) === 0,
-    ]);
-    const { violation, harm } = runOf(["add n1", ...script.flat()]).frames.at(-1)!;
-    assertEquals([seed, violation, harm], [seed, null, null]);
-  }
-});
+Deno.test(
+  "random sequences of playground actions violate no invariant and report no harm",
+  heavy,
+  () => {
+    const actions = [
+      ...["write A", "write A", "read A", "stale-read A", "kill A", "restart A", "restart A"],
+      ...["pause A", "resume A", "resume A", "timeout A", "clock A 4", "clock A 0.25", "clock A 1"],
+      ...["disk A hung", "disk A full", "disk A ok", "disk A ok", "isolate A", "link A B cut"],
+      ...["link A B slow", "heal", "heal", "remove A B"],
+    ];
+    for (let seed = 1; seed <= 25; seed++) {
+      const random = pcg32(seed);
+      const below = (count: number) => Math.floor(random() * count);
+      const script = Array.from({ length: 40 }, () => [
+        actions[below(actions.length)]!.replaceAll(/[AB]/g, () => `n${1 + below(4)}`),
+        () => below(12) === 0,
+      ]);
+      const { violation, harm } = runOf(["add n1", ...script.flat()]).frames.at(-1)!;
+      assertEquals([seed, violation, harm], [seed, null, null]);
+    }
+  },
+);
 
 function liveRun(stop: string, ...nodes: readonly object[]): Run {
   const usual = {
@@ -140,21 +149,21 @@ function liveRun(stop: string, ...nodes: readonly object[]): Run {
   );
 }
 
-Deno.test("what if: the run begins with the live leader and term, and a node behind cannot win", () => {
+Deno.test("a what-if simulation starts with the live leader and term, and a lagging node does not win the election", () => {
   const run = liveRun("c", { id: "a", lastIndex: 10 }, { id: "b" }, { id: "c", role: "leader" });
   assertEquals(headlineOf(run.frames[0]!), "c leads term 7. The cluster can lose 1 more node.");
   assertEquals(leaderOf(endOf(run))?.id, "b");
   assertEquals(endOf(run).requests.at(-1)?.outcome, "ok");
 });
 
-Deno.test("what if: neither a learner nor a stopped node helps to a majority", () => {
+Deno.test("in a what-if simulation, learners and stopped nodes do not count toward a majority", () => {
   const others = [{ id: "b" }, { id: "c", up: false, term: null }, { id: "d", voter: false }];
   const end = liveRun("a", { id: "a", role: "leader" }, ...others).frames.at(-1)!;
   assertMatch(headlineOf(end), /no node reaches a majority/);
   assertEquals([end.requests.at(-1)?.outcome, end.violation], ["waiting", null]);
 });
 
-Deno.test("what if: a cluster may have no leader, or one node", () => {
+Deno.test("a what-if simulation handles a cluster with no leader, or with a single node", () => {
   const run = liveRun("a", { id: "a" }, { id: "b" }, { id: "c" });
   assertEquals(leaderOf(run.frames[0]!), undefined);
   assertEquals(endOf(run).requests.at(-1)?.outcome, "ok");

@@ -15,7 +15,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: OUTAGE,
-      name: "a lock that is released while the next one looks for its holder is not lost to all",
+      name: "a waiter gets a lock that is released between listing the holder",
     },
   },
   {
@@ -28,7 +28,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: OUTAGE,
-      name: "a lease is lost before the store may end it, however late the answers were",
+      name: "a lease is reported lost before the server can expire it, even",
     },
   },
   {
@@ -40,7 +40,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: OUTAGE,
-      name: "a lease is lost before the store may end it, however late the answers were",
+      name: "a lease is reported lost before the server can expire it, even",
     },
   },
   {
@@ -52,7 +52,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/nodes/endpoints_test.ts",
-      name: "behind an address that was learnt there may be another cluster: it gets nothing",
+      name: "no write goes to a discovered address that belongs to another cluster",
     },
   },
   {
@@ -64,7 +64,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/watch/watch_test.ts",
-      name: "a write waits until the watch that was asked for before it has begun",
+      name: "a write waits until the client's earlier watch() call has been established",
     },
   },
   {
@@ -76,7 +76,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/connection/socket_test.ts",
-      name: "a watch leaves a node that follows no leader any more",
+      name: "a watch moves to another node when its node loses its leader",
     },
   },
   {
@@ -88,7 +88,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/watch/watch_test.ts",
-      name: "what a client writes before a slow node has taken its watch is told all the same",
+      name: "a watch that a slow node accepts late is reopened from the client's",
     },
   },
   {
@@ -100,7 +100,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/nodes/stores_test.ts",
-      name: "another store at a member's URL applies no change",
+      name: "a lease revocation is not applied to another store that took",
     },
   },
   {
@@ -112,7 +112,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/nodes/stores_test.ts",
-      name: "another store at a member's URL applies no change",
+      name: "a lease revocation is not applied to another store that took",
     },
   },
   {
@@ -124,7 +124,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/nodes/stores_test.ts",
-      name: "a client follows a new start, in a new session",
+      name: "a client opens a new session when a fresh store replaces",
     },
   },
   {
@@ -136,7 +136,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/nodes/stores_test.ts",
-      name: "a watch follows a new start with a reset",
+      name: "a watch emits reset when a fresh store replaces its store",
     },
   },
   {
@@ -148,8 +148,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/nodes/endpoints_test.ts",
-      name:
-        "a client follows a recovery once the old cluster has no quorum, and notices its return",
+      name: "a client switches to a recovered cluster when the old one",
     },
   },
   {
@@ -161,7 +160,7 @@ export const CLIENT: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "cli/commands/health/splits_test.ts",
-      name: "a leader that an election has deposed is no second leader",
+      name: "health does not count a deposed leader as a second leader",
     },
   },
 ];

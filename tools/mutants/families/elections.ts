@@ -79,7 +79,7 @@ export const ELECTIONS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/election_test.ts",
-      name: "campaigns once, not in ever more terms",
+      name: "in a cluster",
       why: "it costs time, which no rule bounds so closely",
     },
   },
@@ -92,7 +92,7 @@ export const ELECTIONS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/node/replica_loop_test.ts",
-      name: "a failed write ends the node, and it sends nothing that depends on the write",
+      name: "a failed disk write is fatal, and no message that depends",
       why:
         "it is in the event loop of a real process, which the simulator replaces; that a failed sync is not taken for one is S5 and R12",
     },
@@ -130,7 +130,7 @@ export const ELECTIONS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/scenarios_test.ts",
-      name: "the scenario up_to_date_logs.txt plays as written",
+      name: "the Raft scenario up_to_date_logs.txt produces its recorded transcript",
     },
   },
   {
@@ -281,8 +281,7 @@ export const ELECTIONS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/campaign_again_test.ts",
-      name:
-        "a candidate that is refused a vote campaigns again soon, after longer delays each time",
+      name: "a candidate whose vote request is rejected retries soon",
       why: "it costs time, which no rule bounds so closely",
     },
   },
@@ -311,7 +310,7 @@ export const ELECTIONS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/slow_disk_test.ts",
-      name: "during its first slow batch",
+      name: "a node that grants a pre-vote during its first slow disk write",
     },
   },
   {
@@ -335,7 +334,7 @@ export const ELECTIONS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/slow_disk_test.ts",
-      name: "whose last entries were deferred",
+      name: "a leader with a hung disk does not pick as successor a voter whose",
     },
   },
 ];

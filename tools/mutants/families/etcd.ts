@@ -32,7 +32,7 @@ export const ETCD: readonly Mutant[] = [
     file: "core/kv/etcd/execute_txn.ts",
     anchor: "past[results.length] ?? ",
     replacement: "",
-    killer: inPast("nested comparisons and reads of the past see the state before"),
+    killer: inPast("in an etcd transaction, plain reads see its writes, but nested"),
   },
   {
     row: "own 92",
@@ -40,7 +40,7 @@ export const ETCD: readonly Mutant[] = [
     file: "core/kv/etcd/range.ts",
     anchor: "if (revision === reader.revision) return count;",
     replacement: "if (revision <= reader.revision) return count;",
-    killer: inPast("a page of the past is counted by the changes since"),
+    killer: inPast("count at an old revision is derived from the changes since"),
   },
   {
     row: "own 93",
@@ -59,7 +59,7 @@ export const ETCD: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/kv/etcd_test.ts",
-      name: "the history keeps etcd's id of a lease that has ended",
+      name: "an old revision keeps the etcd id of a revoked lease, even",
       why: "Few simulated clients renew a lease with an alias and then attach a key to it.",
     },
   },

@@ -5,7 +5,7 @@ import type { Exempt, Mutant } from "../mutant.ts";
 const CRASHES: Mutant["killer"] = {
   harness: "test",
   file: "storage/crash_states_test.ts",
-  name: "every disk that a crash may leave",
+  name: "the store recovers correctly from every explored post-crash disk state",
 };
 
 /** All of them. */
@@ -45,7 +45,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/rewrite_tail_test.ts",
-      name: "what a failed sync has left is durable",
+      name: "a restart makes a batch whose fsync failed durable, so later",
     },
   },
   {
@@ -54,7 +54,11 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "storage/vfs/deno_vfs.ts",
     anchor: "linux: [28, 122, 27],",
     replacement: "linux: [28],",
-    killer: { harness: "test", file: "storage/out_of_space_test.ts", name: "a full quota" },
+    killer: {
+      harness: "test",
+      file: "storage/out_of_space_test.ts",
+      name: "isOutOfSpace accepts ENOSPC, EDQUOT and EFBIG errors and rejects others",
+    },
   },
   {
     row: "own 5",
@@ -65,7 +69,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/disk_in_proportion_test.ts",
-      name: "a disk that is full of what is stored",
+      name: "a disk filled with live data accepts deletes, and then new",
     },
   },
   {
@@ -77,7 +81,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/log_history_test.ts",
-      name: "a follower stops at a snapshot",
+      name: "a follower throws CommitForgottenError on a snapshot",
     },
   },
   {
@@ -89,7 +93,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/backups/history_test.ts",
-      name: "a node on a cold copy",
+      name: "a node started from an old copy of its data reports the rollback",
     },
   },
   {
@@ -101,7 +105,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/backups/history_test.ts",
-      name: "the backups of a lost history stay",
+      name: "backups from before a rollback are kept as lost even after",
     },
   },
   {
@@ -113,7 +117,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/backups/history_test.ts",
-      name: "only the store that began later",
+      name: "of two stores that share a backup directory, only the newer",
     },
   },
   {
@@ -137,7 +141,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/copied_directory_test.ts",
-      name: "members that are set back again and again",
+      name: "under repeated disk rollbacks, affected members halt and are",
       why: "these runs have no other fault, and find it within five seeds instead of 203",
     },
   },
@@ -150,7 +154,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/follower_test.ts",
-      name: "a node stops if its leader has another entry",
+      name: "a follower stops with CommitForgottenError if the leader's",
       why: "no simulated run loses what was acknowledged",
     },
   },
@@ -171,7 +175,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/leader_test.ts",
-      name: "a follower that refuses what it acknowledged",
+      name: "a leader does not immediately resend to a follower that rejects",
       why: "the simulator's clock would hardly go on",
     },
   },
@@ -184,7 +188,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/replica/second_store_guard_test.ts",
-      name: "an empty node gets no message until all members",
+      name: "an empty node holds Raft messages until all members are probed",
     },
   },
   {
@@ -196,7 +200,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/replica/second_store_guard_test.ts",
-      name: "only a member that a store has never met can end it",
+      name: "peers with conflicting incarnation ids never connect, and only",
     },
   },
   {
@@ -208,7 +212,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/replica/healing_test.ts",
-      name: "an empty node founds a store only if",
+      name: "a node with an empty disk bootstraps a cluster only if no",
     },
   },
   {
@@ -220,7 +224,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/membership_change_test.ts",
-      name: "a successor takes the place of a silent member",
+      name: "a replacement node may replace an unresponsive member but not",
     },
   },
   {
@@ -232,7 +236,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/replica/healing_test.ts",
-      name: "a successor takes the role of its former self",
+      name: "healingChange gives a wiped node's new identity its old role",
     },
   },
 ];

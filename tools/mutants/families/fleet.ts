@@ -76,7 +76,7 @@ export const FLEET: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/lease/registration_test.ts",
-      name: "a key keeps its lease through an outage that is longer than its ttl",
+      name: "a registered key keeps its lease through an outage longer than its TTL",
       why: "A fault may let a lease expire, so a run accepts a key that is written again.",
     },
   },
@@ -89,7 +89,7 @@ export const FLEET: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/lease/registration_test.ts",
-      name: "a foreign lease with the same id in a restored store is left alone",
+      name: "after a restore, a registration neither uses nor revokes",
       why: "The leases of a backup seldom have the ids that an empty store has given out.",
     },
   },

@@ -78,7 +78,7 @@ export const HARDWARE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/failing_disk_test.ts",
-      name: "a follower that cannot record",
+      name: "a follower whose fsync fails during shutdown exits with the I/O error",
     },
   },
   {
@@ -90,7 +90,7 @@ export const HARDWARE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/failing_disk_test.ts",
-      name: "a leader whose disk fails",
+      name: "a leader whose fsync fails during the leadership transfer at",
     },
   },
   {
@@ -122,7 +122,7 @@ export const HARDWARE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/failing_disk_test.ts",
-      name: "a member that has joined gets a snapshot",
+      name: "a joined member whose snapshot files are all truncated recovers",
     },
   },
   {

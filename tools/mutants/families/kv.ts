@@ -38,7 +38,7 @@ export const KV: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/kv/history_test.ts",
-      name: "what is left to sweep survives a restart, and replicas stay equal",
+      name: "a replica restored midway through freeing compacted history",
     },
   },
   {
@@ -50,7 +50,7 @@ export const KV: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/kv/txn_test.ts",
-      name: "a commit refused at any of its operations leaves the state as it was",
+      name: "a transaction refused at any of its operations leaves the state unchanged",
     },
   },
   {
@@ -63,7 +63,7 @@ export const KV: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/http/watch_test.ts",
-      name: "a watch that is not read costs nothing and misses nothing",
+      name: "a watch whose client is not reading does not read ahead",
     },
   },
   {
@@ -92,7 +92,7 @@ export const KV: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/http/watch_test.ts",
-      name: "a watch from a past revision tells the past first, and goes on with the present",
+      name: "a watch from an old revision replays the history and then",
     },
   },
   {
@@ -142,7 +142,7 @@ export const KV: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/http/watch_test.ts",
-      name: "a watch of a revision to come tells nothing before it comes",
+      name: "a watch from a future revision emits no events before that revision",
     },
   },
   {
@@ -208,7 +208,7 @@ export const KV: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/kv/state_machine_test.ts",
-      name: "a payload that is no command is refused, and changes nothing but the digest",
+      name: "a malformed command payload is refused, and changes only the state hash",
     },
   },
   {
@@ -228,7 +228,7 @@ export const KV: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/service/range_watch_test.ts",
-      name: "a client that does not read holds few views",
+      name: "a watcher that does not read pins only a bounded number",
     },
   },
   {
@@ -240,7 +240,7 @@ export const KV: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/service/range_watch_test.ts",
-      name: "a watch that is up to date outlives a compaction",
+      name: "an up-to-date watch survives a compaction, while a lagging",
     },
   },
 ];

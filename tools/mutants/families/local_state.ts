@@ -18,7 +18,10 @@ export const LOCAL_STATE: readonly Mutant[] = [
     row: "own 170",
     bug: "a read is served once its index is committed, before its slice is applied",
     ...BEFORE_ITS_SLICE,
-    killer: test("core/replica/read_index_requests_test.ts", "waits for the turn that applies"),
+    killer: test(
+      "core/replica/read_index_requests_test.ts",
+      "a read is served as soon as its read index is applied, not",
+    ),
   },
   {
     row: "own 171",
@@ -38,7 +41,10 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "core/kv/mvcc/record_table.ts",
     anchor: "this.#writable(before).addresses.push",
     replacement: "before.addresses.push",
-    killer: test("core/kv/record_table_test.ts", "a page that joins the one before it"),
+    killer: test(
+      "core/kv/record_table_test.ts",
+      "merging a page into the previous one does not change an existing view",
+    ),
   },
   {
     row: "own 173",
@@ -46,7 +52,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "server/etcd/concurrency.ts",
     anchor: "await this.#read(own);",
     replacement: "await this.#read(own, true);",
-    killer: cutOff("grants no lock whose lease has ended"),
+    killer: cutOff("a partitioned follower does not grant a lock whose lease was"),
   },
   {
     row: "own 174",
@@ -54,7 +60,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "server/etcd/store.ts",
     anchor: "serializable ? STALE : LINEARIZABLE",
     replacement: "STALE",
-    killer: cutOff("only a serializable read"),
+    killer: cutOff("a partitioned follower serves only serializable reads from local"),
   },
   {
     row: "own 175",
@@ -62,7 +68,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "server/etcd/concurrency.ts",
     anchor: '[{ ...own, target: "mod", relation: "=", operand: modRevision }]',
     replacement: '[{ ...own, target: "create", relation: "=", operand: modRevision }]',
-    killer: cutOff("leaves the key with which a later call has won"),
+    killer: cutOff("a partitioned node keeps the key that a retry has won through another node"),
   },
   {
     row: "own 176",
@@ -70,7 +76,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "server/etcd/concurrency.ts",
     anchor: "if (!place.mayBeHeld) await",
     replacement: "await",
-    killer: cutOff("a holder that asks another node again"),
+    killer: cutOff("canceling a repeated Lock call at another node does not release"),
   },
   {
     row: "own 177",
@@ -94,7 +100,10 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "core/raft/state.ts",
     anchor: " || !log.matches(lastApplied)) return;",
     replacement: ") return;",
-    killer: test("core/replica/catch_up_test.ts", "a record that the log does not confirm"),
+    killer: test(
+      "core/replica/catch_up_test.ts",
+      "a persisted lastApplied position that does not match the log",
+    ),
   },
   {
     row: "own 180",
@@ -102,7 +111,10 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "storage/directory/applied_record.ts",
     anchor: "      await removeAppliedRecord(this.#directory);\n",
     replacement: "",
-    killer: test("storage/applied_record_test.ts", "a full disk keeps the record up to date"),
+    killer: test(
+      "storage/applied_record_test.ts",
+      "on a full disk the recorded applied index is either current",
+    ),
   },
   {
     row: "own 181",
@@ -110,7 +122,10 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "server/service/requests/consistent_reads.ts",
     anchor: "this.#node.hasState() || wanted.isOfMembers === true",
     replacement: "true",
-    killer: test("server/node/restart_test.ts", "a node without a record refuses"),
+    killer: test(
+      "server/node/restart_test.ts",
+      "a node without its applied-index file refuses stale reads",
+    ),
   },
   {
     row: "own 182",
@@ -118,6 +133,9 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "server/node/running_node.ts",
     anchor: "await this.#loop.finish()",
     replacement: "await this.#loop.stop().then(() => true)",
-    killer: test("server/node/restart_test.ts", "after a clean stop a node serves all"),
+    killer: test(
+      "server/node/restart_test.ts",
+      "after a clean stop, a node restarted without a quorum serves",
+    ),
   },
 ];

@@ -168,7 +168,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/membership_change_test.ts",
-      name: "removes itself is followed by no learner",
+      name: "a leader that removes itself never transfers leadership",
     },
   },
   {
@@ -180,7 +180,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/membership_change_test.ts",
-      name: "is followed by the voter with the longest log",
+      name: "a leader that removes itself transfers leadership to the voter",
     },
   },
   {
@@ -192,7 +192,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/membership/advertised_url_test.ts",
-      name: "displaces another only",
+      name: "AdvertisedUrlUpdater takes over another member's URL only",
     },
   },
   {

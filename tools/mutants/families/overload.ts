@@ -14,7 +14,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/flow/write_queue.ts",
     anchor: "isFirst && this.#small.hasRoom &&",
     replacement: "",
-    killer: { harness: "test", file: ORDER, name: "writes beyond the limit wait" },
+    killer: {
+      harness: "test",
+      file: ORDER,
+      name: "writes above the in-flight limit are queued, and all succeed",
+    },
   },
   {
     row: "own 421",
@@ -22,7 +26,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/service/requests/proposer.ts",
     anchor: "if (!renewals.mayOvertake(command.lease)) return",
     replacement: "if (command.lease > 0) return",
-    killer: { harness: "test", file: ORDER, name: "a renewal overtakes the writes" },
+    killer: {
+      harness: "test",
+      file: ORDER,
+      name: "a lease renewal overtakes queued writes from the same connection",
+    },
   },
   {
     row: "own 422",
@@ -30,7 +38,7 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/service/requests/renewals.ts",
     anchor: "return !this.#changes.has(lease);",
     replacement: "return lease > 0;",
-    killer: { harness: "test", file: ORDER, name: "of its lease keep their order" },
+    killer: { harness: "test", file: ORDER, name: "are proposed in arrival order" },
   },
   {
     row: "own 423",
@@ -38,7 +46,7 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/service/requests/renewals.ts",
     anchor: "this.#options.queue.expedite(write);",
     replacement: "void write;",
-    killer: { harness: "test", file: ORDER, name: "of its lease keep their order" },
+    killer: { harness: "test", file: ORDER, name: "are proposed in arrival order" },
   },
   {
     row: "own 424",
@@ -46,7 +54,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/flow/write_queue.ts",
     anchor: "this.#renewals.forgetUnderWay();",
     replacement: "",
-    killer: { harness: "test", file: ORDER, name: "renewals go on while a leader commits nothing" },
+    killer: {
+      harness: "test",
+      file: ORDER,
+      name: "while the leader commits nothing, more lease renewals are",
+    },
   },
   {
     row: "own 425",
@@ -54,7 +66,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/flow/fair_queue.ts",
     anchor: "return credential || address;",
     replacement: "return address;",
-    killer: { harness: "test", file: ORDER, name: "tokens take turns" },
+    killer: {
+      harness: "test",
+      file: ORDER,
+      name: "queued writes are proposed fairly across tokens, and across",
+    },
   },
   {
     row: "own 426",
@@ -62,7 +78,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/flow/deadline.ts",
     anchor: "standingMs >= timeoutMs &&",
     replacement: "",
-    killer: { harness: "test", file: ORDER, name: "a write of a burst waits" },
+    killer: {
+      harness: "test",
+      file: ORDER,
+      name: "a queued write may wait its full timeout during a burst",
+    },
   },
   {
     row: "own 427",
@@ -70,7 +90,7 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/etcd/protocol/grpc.ts",
     anchor: "if (WRITES.has(name)) stream.keepOrder();",
     replacement: "",
-    killer: { harness: "test", file: ARRIVAL, name: "keep their order" },
+    killer: { harness: "test", file: ARRIVAL, name: "on one HTTP/2 connection commit in order" },
   },
   {
     row: "own 428",
@@ -78,7 +98,7 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/service/requests/renewals.ts",
     anchor: "Math.max(term.ttlMs / 2, spareMs)",
     replacement: "0",
-    killer: { harness: "test", file: ORDER, name: "a renewal is not held if" },
+    killer: { harness: "test", file: ORDER, name: "a lease renewal is not delayed for batching" },
   },
   {
     row: "own 429",
@@ -89,7 +109,7 @@ export const OVERLOAD: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: ORDER,
-      name: "a client that renews one lease after the other",
+      name: "a client that renews leases sequentially has only its first",
     },
   },
   {
@@ -98,7 +118,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/listener/listener.ts",
     anchor: "else if (this.#maybeAdmitToReserve(incoming))",
     replacement: "else if (this.#isClosing)",
-    killer: { harness: "test", file: PORT, name: "a full port answers a probe" },
+    killer: {
+      harness: "test",
+      file: PORT,
+      name: "at the connection limit, health, membership, status and metrics",
+    },
   },
   {
     row: "own 431",
@@ -106,7 +130,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/listener/listener.ts",
     anchor: "if (!mayUseReserve(request.path)) throw NO_ROOM;",
     replacement: "",
-    killer: { harness: "test", file: PORT, name: "a full port closes the connection of a client" },
+    killer: {
+      harness: "test",
+      file: PORT,
+      name: "at the connection limit, ordinary HTTP, WebSocket and HTTP/2",
+    },
   },
   {
     row: "own 432",
@@ -114,7 +142,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/listener/tls_server.ts",
     anchor: "await admit(HANDSHAKE_COST);",
     replacement: "",
-    killer: { harness: "test", file: PORT, name: "handshakes begin a few in each round" },
+    killer: {
+      harness: "test",
+      file: PORT,
+      name: "TLS handshakes start in limited batches per round and alternate",
+    },
   },
   {
     row: "own 433",
@@ -122,7 +154,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/listener/http2/request_queue.ts",
     anchor: "stream.overtakes ? this.#urgent : this.#usual",
     replacement: "this.#usual",
-    killer: { harness: "test", file: PORT, name: "probes and renewals overtake" },
+    killer: {
+      harness: "test",
+      file: PORT,
+      name: "health probes and lease renewals overtake queued requests",
+    },
   },
   {
     row: "own 434",
@@ -130,7 +166,7 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/http/middleware.ts",
     anchor: "parsed.resolve(request.parsing);",
     replacement: "parsed.resolve(null);",
-    killer: { harness: "test", file: ARRIVAL, name: "keep their order" },
+    killer: { harness: "test", file: ARRIVAL, name: "on one HTTP/2 connection commit in order" },
   },
   {
     row: "own 435",
@@ -151,7 +187,11 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/listener/listener.ts",
     anchor: "raw.isPeer = isPeer;",
     replacement: "raw.isPeer = true;",
-    killer: { harness: "test", file: PORT, name: "beyond a round" },
+    killer: {
+      harness: "test",
+      file: PORT,
+      name: "under overload, client requests wait for admission and are",
+    },
   },
   {
     row: "own 437",
@@ -159,6 +199,10 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/listener/listener.ts",
     anchor: "raw.isPeer = isPeer;",
     replacement: "",
-    killer: { harness: "test", file: PORT, name: "beyond a round" },
+    killer: {
+      harness: "test",
+      file: PORT,
+      name: "under overload, client requests wait for admission and are",
+    },
   },
 ];

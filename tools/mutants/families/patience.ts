@@ -26,7 +26,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: ATTEMPTS,
-      name: "beside an open attempt leaves the outcome unknown",
+      name: "another attempt is in flight makes the outcome unknown",
     },
   },
   {
@@ -46,7 +46,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: ATTEMPTS,
-      name: "a write in a cluster without a leader is certainly not applied",
+      name: "a leaderless cluster times out with outcome not_applied",
     },
   },
   {
@@ -58,7 +58,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: ATTEMPTS,
-      name: "a request that needs 8 of its 10 seconds succeeds",
+      name: "a request that takes 8 s of its 10 s timeout succeeds",
     },
   },
   {
@@ -70,7 +70,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: CHANNEL,
-      name: "a dial outlives the attempts that wait for it",
+      name: "a later request",
     },
   },
   {
@@ -82,7 +82,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: CHANNEL,
-      name: "a slow cluster gets no more connections as time goes on",
+      name: "a slow cluster",
     },
   },
   {
@@ -94,7 +94,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: CHANNEL,
-      name: "an idle client soon has no timer and no dial left",
+      name: "an idle client soon has no pending timers or dials",
     },
   },
   {
@@ -106,7 +106,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: CHANNEL,
-      name: "the watches of a socket that is lost move to one new socket",
+      name: "all watches of a lost WebSocket move to a single new WebSocket",
     },
   },
   {
@@ -118,7 +118,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: CHANNEL,
-      name: "a silent node is not dialed again while its lookup has no answer",
+      name: "an unresponsive node is not redialed while its DNS lookup is pending",
     },
   },
   {
@@ -130,7 +130,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: CHANNEL,
-      name: "a node that responds on one connection is not held back",
+      name: "a dial stuck on DNS does not block requests on a working",
     },
   },
   {
@@ -142,7 +142,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/nodes/endpoint_picker_test.ts",
-      name: "clients that leave a node spread over those that are up",
+      name: "clients that fail over spread across the nodes that are up",
     },
   },
   {
@@ -154,7 +154,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: SOCKETS,
-      name: "a client that only watches leaves a node that is cut off, or frozen",
+      name: "a watch-only client moves away from a partitioned or frozen node",
     },
   },
   {
@@ -166,7 +166,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: SOCKETS,
-      name: "an administrative request gets its response",
+      name: "a pending admin request still gets its response from a node",
     },
   },
   {
@@ -178,7 +178,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: SOCKETS,
-      name: "while no node has a leader, outcomes stay exact",
+      name: "while there is no leader, writes fail as not_applied, stale",
     },
   },
   {
@@ -190,7 +190,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: CHOICE,
-      name: "after a break, a watch goes to the one node with a leader",
+      name: "when its node fails, a watch reconnects to the only node",
     },
   },
   {
@@ -202,7 +202,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: CHOICE,
-      name: "stale reads are spread over the given endpoints again",
+      name: "after a rolling restart, stale reads are spread over the configured",
     },
   },
   {
@@ -214,7 +214,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: CHOICE,
-      name: "the node of the first request decides the store",
+      name: "a write fails with different_clusters if another cluster's",
     },
   },
 ];

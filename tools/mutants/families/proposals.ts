@@ -14,7 +14,7 @@ const TWICE = ["I22", "I21"];
 const BEHIND_SNAPSHOT: Killer = {
   harness: "test",
   file: "sim/leader_change_test.ts",
-  name: "only in a snapshot",
+  name: "a write applies once but reports an unknown outcome if its node",
   why:
     "A node seldom falls a whole snapshot behind within the timeout of a write without a session.",
 };
@@ -95,7 +95,11 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     file: QUEUE,
     anchor: "    if (request.doubt !== null && !isOfLeader) return null;",
     replacement: "",
-    killer: { harness: "test", file: TEST, name: "a refusal of the second copy" },
+    killer: {
+      harness: "test",
+      file: TEST,
+      name: "a rejection of a resent write leaves it pending, except",
+    },
   },
   {
     row: "P-11",
@@ -122,7 +126,7 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: TEST,
-      name: "an entry without an id",
+      name: "after an entry without a proposal id, a forwarded write's",
       why: "Few writes without a session meet an election while entries lack ids.",
     },
   },
@@ -132,7 +136,11 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     file: IDS,
     anchor: "batch === null || this.#mayStore",
     replacement: "batch === null || true",
-    killer: { harness: "test", file: "core/replica/proposal_ids_test.ts", name: "the disk gets" },
+    killer: {
+      harness: "test",
+      file: "core/replica/proposal_ids_test.ts",
+      name: "proposal ids are written to disk from cluster version 5",
+    },
   },
   {
     row: "P-12",
@@ -148,6 +156,10 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     file: IDS,
     anchor: "this.#isReadBy?.(to) === true",
     replacement: "true",
-    killer: { harness: "test", file: "core/replica/proposal_ids_test.ts", name: "a link carries" },
+    killer: {
+      harness: "test",
+      file: "core/replica/proposal_ids_test.ts",
+      name: "appends and repair responses include proposal ids only for peers",
+    },
   },
 ];

@@ -113,7 +113,7 @@ export const READS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/replica/proposals_test.ts",
-      name: "also the one at which it ends",
+      name: "pending commands whose indexes an installed snapshot covers",
     },
   },
   {
@@ -133,7 +133,7 @@ export const READS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "client/request/failover_test.ts",
-      name: "a session that expired after a lost answer leaves the outcome unknown",
+      name: "session_expired after an attempt without a response makes",
     },
   },
   {
@@ -145,7 +145,7 @@ export const READS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/kv/idempotency_test.ts",
-      name: "what was refused stays refused under its key",
+      name: "a refused request replays its refusal when retried with the same",
       why:
         "of two copies one must be refused and the other come when it can act: one seed in ten thousand",
     },
@@ -167,7 +167,7 @@ export const READS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/kv/idempotency_test.ts",
-      name: "a key is remembered for a day",
+      name: "an idempotency key expires one day of replicated time after",
     },
   },
   {
@@ -179,7 +179,7 @@ export const READS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/kv/session_test.ts",
-      name: "a sequence that the window has passed never takes effect",
+      name: "a sequence number 64 or more behind the newest is refused as",
     },
   },
 ];

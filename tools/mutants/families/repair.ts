@@ -14,7 +14,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/segment_scan_test.ts",
-      name: "a vote that may have been damaged",
+      name: "scanSegment returns no hard state, rather than an older one",
     },
   },
   {
@@ -26,7 +26,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corrupt_range_test.ts",
-      name: "where the term changes among",
+      name: "corruptEntriesIn returns null when the term changes somewhere",
     },
   },
   {
@@ -38,7 +38,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corrupt_range_test.ts",
-      name: "one entry of another term",
+      name: "corruptEntriesIn identifies one corrupt entry at a term change",
     },
   },
   {
@@ -50,7 +50,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corruption_test.ts",
-      name: "a damaged entry in the last segment is named",
+      name: "a corrupt entry in the last segment is reported as lost",
     },
   },
   {
@@ -62,7 +62,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corruption_test.ts",
-      name: "an entry that was replaced after its repair",
+      name: "an entry that is overwritten after its repair stays overwritten",
     },
   },
   {
@@ -83,7 +83,11 @@ export const REPAIR: readonly Mutant[] = [
     file: "core/raft/election.ts",
     anchor: "intactIndexOf(state) === state.log.lastIndex &&",
     replacement: "",
-    killer: { harness: "test", file: "core/raft/repair_test.ts", name: "does not campaign" },
+    killer: {
+      harness: "test",
+      file: "core/raft/repair_test.ts",
+      name: "a node with a corrupt entry",
+    },
   },
   {
     row: "S7 h",
@@ -107,7 +111,11 @@ export const REPAIR: readonly Mutant[] = [
     file: "core/raft/log.ts",
     anchor: "|| this.termAt(entry.index) !== entry.term) return false;",
     replacement: ") return false;",
-    killer: { harness: "test", file: "core/raft/repair_test.ts", name: "by index and term alone" },
+    killer: {
+      harness: "test",
+      file: "core/raft/repair_test.ts",
+      name: "a corrupt entry is restored from a peer's entry with the same",
+    },
   },
   {
     row: "S7 k",
@@ -126,7 +134,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/repair_test.ts",
-      name: "though nothing is written",
+      name: "a node that lost its snapshots recovers from an idle leader",
       why: "of seeds 1 to 20,000 one finds it, 16306",
     },
   },
@@ -139,7 +147,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/snapshot_demand_test.ts",
-      name: "sent as soon as there is one",
+      name: "a leader asks for a snapshot that reaches a damaged follower's",
     },
   },
   {
@@ -151,7 +159,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/snapshot_demand_test.ts",
-      name: "tried again after a while",
+      name: "after a failed snapshot, a leader waits 16 election timeouts",
     },
   },
   {
@@ -163,7 +171,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/repair_test.ts",
-      name: "counts a damaged follower",
+      name: "a leader resends from a damaged follower's last intact entry",
     },
   },
   {
@@ -173,7 +181,11 @@ export const REPAIR: readonly Mutant[] = [
     file: "core/raft/snapshot_transfer.ts",
     anchor: "if (meta.last.index < state.log.base.index) {",
     replacement: "if (false) {",
-    killer: { harness: "test", file: "core/raft/repair_test.ts", name: "and no older one" },
+    killer: {
+      harness: "test",
+      file: "core/raft/repair_test.ts",
+      name: "a node that lost its snapshot installs a snapshot only if it",
+    },
   },
   {
     row: "S9 b",
@@ -181,7 +193,11 @@ export const REPAIR: readonly Mutant[] = [
     file: "core/raft/state.ts",
     anchor: "return isStateLost ? INDEX_ZERO : log.intactIndex;",
     replacement: "return log.intactIndex;",
-    killer: { harness: "test", file: "core/raft/repair_test.ts", name: "refuses every append" },
+    killer: {
+      harness: "test",
+      file: "core/raft/repair_test.ts",
+      name: "a node that lost its snapshot rejects every append as damaged",
+    },
   },
   {
     row: "S9 c",
@@ -193,7 +209,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/replica/repairs_test.ts",
-      name: "with a snapshot of a later term",
+      name: "a node persists a repair snapshot's later term before installing",
     },
   },
   {
@@ -205,7 +221,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/repair_test.ts",
-      name: "whichever entries are corrupt",
+      name: "for any set of corrupt entries, a node requests exactly those",
     },
   },
 ];

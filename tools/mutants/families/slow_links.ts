@@ -53,7 +53,7 @@ export const SLOW_LINKS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/distance_test.ts",
-      name: "hands over to the nearest",
+      name: "a leader transfers leadership to the voter with the lowest",
     },
   },
   {
@@ -78,6 +78,10 @@ export const SLOW_LINKS: readonly Mutant[] = [
     file: "core/raft/progress.ts",
     anchor: "RISE_MS = 0.01",
     replacement: "RISE_MS = Infinity",
-    killer: { harness: "test", file: "core/raft/distance_test.ts", name: "no further message" },
+    killer: {
+      harness: "test",
+      file: "core/raft/distance_test.ts",
+      name: "a follower with low or unmeasured latency gets no early commit",
+    },
   },
 ];

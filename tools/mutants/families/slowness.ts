@@ -21,7 +21,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/slow_disk_test.ts",
-      name: "a stall of all disks for 30 s",
+      name: "a lease of 5 s does not expire while all the already slow",
     },
   },
   {
@@ -33,7 +33,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/slow_disk_test.ts",
-      name: "a stall of all disks for 30 s",
+      name: "a lease of 5 s does not expire while all the already slow",
     },
   },
   {
@@ -45,7 +45,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/slow_disk_test.ts",
-      name: "a candidate waits for the syncs of its voters",
+      name: "on slow disks, a candidate extends its election timeout",
     },
   },
   {
@@ -57,7 +57,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/slow_disk_test.ts",
-      name: "a late vote wins the election of its term",
+      name: "a vote that arrives after the election timed out still wins",
       why: "within the promised limits, few runs have a voter that is so much slower",
     },
   },
@@ -70,7 +70,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "core/raft/slow_disk_test.ts",
-      name: "a voter grants no pre-vote ahead of its vote",
+      name: "a voter does not respond to a pre-vote request while its vote",
       why: "within the promised limits, few runs have a voter that is so much slower",
     },
   },
@@ -83,7 +83,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/slow_disk_test.ts",
-      name: "the leadership moves on request",
+      name: "a requested leadership transfer succeeds while all fsyncs take 1.2 s",
     },
   },
   {
@@ -111,7 +111,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/slow_disk_test.ts",
-      name: "watches and waiting calls of each interface leave",
+      name: "watches and lock waits fail over or end when the disk of their",
     },
   },
   {
@@ -123,7 +123,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/slow_disk_test.ts",
-      name: "watches and waiting calls of each interface leave",
+      name: "watches and lock waits fail over or end when the disk of their",
     },
   },
   {
@@ -135,7 +135,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/slow_disk_test.ts",
-      name: "watches and waiting calls of each interface leave",
+      name: "watches and lock waits fail over or end when the disk of their",
     },
   },
   {
@@ -155,7 +155,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "sim/nodes/slow_disk_test.ts",
-      name: "is not given each copy of a chunk",
+      name: "a follower with a hung disk does not queue a disk write",
     },
   },
   {
@@ -175,7 +175,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "transport/tls/connect_test.ts",
-      name: "a dial of a frozen server",
+      name: "aborting connectTls during a stalled TLS handshake closes",
     },
   },
   {
@@ -187,7 +187,7 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/backups/files_test.ts",
-      name: "a backup syncs after each half a megabyte",
+      name: "writeBackup syncs the file after every 512 KiB and at the end",
     },
   },
 ];

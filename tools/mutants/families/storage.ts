@@ -5,7 +5,7 @@ import type { Exempt, Mutant } from "../mutant.ts";
 const CRASHES: Mutant["killer"] = {
   harness: "test",
   file: "storage/crash_states_test.ts",
-  name: "every disk that a crash may leave",
+  name: "the store recovers correctly from every explored post-crash disk state",
 };
 
 /** All of them. */
@@ -83,7 +83,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/segment_scan_test.ts",
-      name: "blank bytes behind the last batch",
+      name: "scanSegment ignores zeros after the last batch, and treats",
     },
   },
   {
@@ -108,7 +108,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/segment_scan_test.ts",
-      name: "a frame that holds good behind a seal",
+      name: "a valid record after a seal record is corruption, not a torn",
     },
   },
   {
@@ -128,7 +128,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/preallocation_test.ts",
-      name: "a disk with room for a batch",
+      name: "an append succeeds when the disk has space for the batch",
     },
   },
   {
@@ -152,7 +152,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corruption_test.ts",
-      name: "a damaged newest snapshot gives way",
+      name: "a corrupt newest snapshot is renamed to .damaged and recovery",
     },
   },
   {
@@ -164,7 +164,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corruption_test.ts",
-      name: "a damaged newest snapshot gives way",
+      name: "a corrupt newest snapshot is renamed to .damaged and recovery",
     },
   },
   {
@@ -176,7 +176,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corruption_sweep_test.ts",
-      name: "a lost segment is found",
+      name: "a missing log segment is detected, unless snapshots cover all its entries",
     },
   },
   {
@@ -188,7 +188,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/failing_disk_test.ts",
-      name: "no sync is tried again",
+      name: "after an I/O error every call throws StoreFailedError and no",
     },
   },
   {
@@ -217,7 +217,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corruption_sweep_test.ts",
-      name: "a lost segment is found",
+      name: "a missing log segment is detected, unless snapshots cover all its entries",
     },
   },
   {
@@ -243,7 +243,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/failing_disk_test.ts",
-      name: "what a full disk took of a batch does not come back",
+      name: "a batch partly written to a full disk leaves no corrupt bytes",
     },
   },
   {
@@ -255,7 +255,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/failing_disk_test.ts",
-      name: "an installation that finds no room",
+      name: "a snapshot install that runs out of space for the new log keeps the old log",
     },
   },
   {
@@ -284,7 +284,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/failing_disk_test.ts",
-      name: "a failed sync of a snapshot",
+      name: "a failed fsync of a snapshot makes later appends fail with StoreFailedError",
     },
   },
   {
@@ -316,7 +316,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corruption_test.ts",
-      name: "a snapshot older than the log's beginning",
+      name: "a snapshot older than the start of the log is ignored but not deleted",
     },
   },
   {
@@ -326,7 +326,7 @@ export const STORAGE: readonly Mutant[] = [
     anchor: 'when: { content: "unreadable" },\n    decision: { action: "skip" },',
     replacement:
       'when: { content: "unreadable" },\n    decision: { action: "refuse", reason: "" },',
-    killer: { harness: "test", file: "storage/corruption_sweep_test.ts", name: "an end, anywhere" },
+    killer: { harness: "test", file: "storage/corruption_sweep_test.ts", name: "a truncation" },
   },
   {
     row: "S24",
@@ -373,7 +373,7 @@ export const STORAGE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corruption_sweep_test.ts",
-      name: "a file of another node or cluster",
+      name: "any file swapped for another node's or cluster's fails",
     },
   },
   {
@@ -382,7 +382,11 @@ export const STORAGE: readonly Mutant[] = [
     file: "storage/vfs/deno_vfs.ts",
     anchor: "const FILE_MODE = 0o600;",
     replacement: "const FILE_MODE = 0o644;",
-    killer: { harness: "test", file: "storage/open_store_test.ts", name: "for their owner alone" },
+    killer: {
+      harness: "test",
+      file: "storage/open_store_test.ts",
+      name: "openStore creates directories with mode 0700 and files with mode 0600",
+    },
   },
 ];
 

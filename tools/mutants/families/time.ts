@@ -101,7 +101,7 @@ export const TIME: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "process/clocks_test.ts",
-      name: "a leader whose clock is ahead deletes no live key",
+      name: "a leader whose clock runs two hours ahead expires no key early",
     },
   },
 ];

@@ -3,8 +3,16 @@
 import type { Killer, Mutant } from "../mutant.ts";
 
 const FILE = "conformance/conformance_test.ts";
-const CUT_OFF: Killer = { harness: "test", file: FILE, name: "serves no stale read" };
-const ONE_NODE: Killer = { harness: "test", file: FILE, name: "one node keeps its guarantees" };
+const CUT_OFF: Killer = {
+  harness: "test",
+  file: FILE,
+  name: "a partitioned node does not serve a stale read",
+};
+const ONE_NODE: Killer = {
+  harness: "test",
+  file: FILE,
+  name: "a single node passes the conformance checks at every payload",
+};
 
 /** All of them. */
 export const TRANSPORTS: readonly Mutant[] = [

@@ -16,7 +16,7 @@ import { FakeSpawner } from "../../fake_process.ts";
 import { FakeSurroundings } from "../../fake_surroundings.ts";
 import { parseCommandLine } from "../../parse.ts";
 
-Deno.test("three nodes on ports 8001 to 8003 with data below ./data, unless told otherwise", () => {
+Deno.test("planCluster defaults to three nodes on ports 8001 to 8003 under ./data, and flags override the defaults", () => {
   const { nodes, dataDir } = planCluster({});
   assertEquals(dataDir, "./data");
   assertEquals(nodes.map(({ id, url, dataDir }) => [id, url, dataDir]), [
@@ -41,7 +41,7 @@ Deno.test("three nodes on ports 8001 to 8003 with data below ./data, unless told
   assertEquals(planCluster({ data: "/tmp/x//" }).nodes[0]?.dataDir, "/tmp/x/n1");
 });
 
-Deno.test("plans that make no sense are wrong usage", () => {
+Deno.test("planCluster throws UsageError for invalid node counts and ports", () => {
   const wrong = [
     { nodes: "0" },
     { nodes: "10" },
@@ -71,7 +71,7 @@ const REPORTS: readonly NodeReport[] = [
   { event: "stopped" },
 ];
 
-Deno.test("reports survive the way through a pipe, and each can be shown in one line", () => {
+Deno.test("node reports round-trip through JSON and parseReport, and each is described in one line", () => {
   for (const report of REPORTS) {
     assertEquals(parseReport(JSON.stringify(report)), report);
     assert(!describeReport(report, null).includes("\n"));
@@ -126,7 +126,7 @@ async function shown({ stdout }: FakeSurroundings, text: string): Promise<void> 
   while (!stdout.text.includes(text)) await new Promise((resolve) => setTimeout(resolve, 1));
 }
 
-Deno.test("once a leader is elected a newcomer reads who leads, where, and what to try", () =>
+Deno.test("raftkv cluster prints the leader, the node URLs and example curl commands once a leader is elected", () =>
   onStage(async ({ surroundings, spawner, cluster, code }) => {
     await shown(surroundings, "Ctrl-C stops");
     const { text } = surroundings.stdout;
@@ -138,7 +138,7 @@ Deno.test("once a leader is elected a newcomer reads who leads, where, and what 
     assertEquals([spawner.running, surroundings.isListening], [0, false]);
   }));
 
-Deno.test("elections and losses are told once, links not at all", () =>
+Deno.test("raftkv cluster prints each leader change once and omits peer connection events", () =>
   onStage(async ({ surroundings, spawner, code }) => {
     await shown(surroundings, "Ctrl-C stops");
     const before = surroundings.stdout.text.length;
@@ -156,7 +156,7 @@ Deno.test("elections and losses are told once, links not at all", () =>
     );
   }));
 
-Deno.test("with --json every line is an event", () =>
+Deno.test("raftkv cluster --json prints one JSON event per line", () =>
   onStage(async ({ surroundings, spawner, code }) => {
     await shown(surroundings, '"ready"');
     spawner.spawned[0]?.report({ event: "peer_up", peer: "n2" });
@@ -175,7 +175,7 @@ Deno.test("node names are coloured on a terminal", () =>
     await code;
   }, { isTerminal: true }));
 
-Deno.test("a node that cannot start gives one clear line, and no process stays", () =>
+Deno.test("if a node cannot start, raftkv cluster prints one error line and stops all processes", () =>
   onStage(async ({ surroundings, spawner, cluster, code }) => {
     spawner.spawned[1]?.report({ event: "started", url: "-", recovered: 0, pid: 1 });
     await shown(surroundings, "n2 | started");
@@ -194,7 +194,7 @@ Deno.test("a node that cannot start gives one clear line, and no process stays",
     assertEquals(cluster.arrivals.map(({ path }) => path), ["/health"], "another cluster is asked");
   }, { starts: false }));
 
-Deno.test("stopping before there is a leader is no failure", () =>
+Deno.test("raftkv cluster exits 0 when interrupted before a leader is elected", () =>
   onStage(async ({ surroundings, spawner, cluster, code }) => {
     cluster.leader = "none";
     surroundings.stop("interrupt");
@@ -209,7 +209,7 @@ Deno.test("every node gets the origins of --cors-origin", async () => {
   }
 });
 
-Deno.test("a node gets permission for the path of every setting", () => {
+Deno.test("every path setting is in the list of variables whose paths a node gets permission for", () => {
   const paths = NODE_SETTINGS.filter(({ expected }) => expected === "a path");
   assertEquals(
     new Set(paths.map(({ name }) => variableOf(name))),
@@ -217,7 +217,7 @@ Deno.test("a node gets permission for the path of every setting", () => {
   );
 });
 
-Deno.test("the plan fits the variables that the nodes inherit", () => {
+Deno.test("planCluster adapts to inherited TLS and advertise variables, and rejects RAFTKV_JOIN", () => {
   const nodeWith = (env: Record<string, string>) =>
     planCluster({ env: (name) => env[name] }).nodes[1]!;
   const plain = "http://127.0.0.1:8002";

@@ -3,7 +3,7 @@ import { FirstLeader } from "../../../../cli/commands/cluster/first_leader.ts";
 import type { NodeReport } from "../../../../cli/commands/cluster/node_report.ts";
 import { planCluster } from "../../../../cli/commands/cluster/plan.ts";
 
-Deno.test("a cluster without a leader names the obstacles that remain", async () => {
+Deno.test("the timeout error for the first leader election lists each node's unresolved problem", async () => {
   await using leader = new FirstLeader(planCluster({}).nodes, (_delayMs, ring) => {
     ring();
     return () => {};

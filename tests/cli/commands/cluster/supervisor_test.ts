@@ -49,7 +49,7 @@ Deno.test("every node gets a process with its own arguments", async () => {
   assertEquals(spawner.running, 0);
 });
 
-Deno.test("the cluster has served once each of its nodes has", async () => {
+Deno.test("Supervisor.served resolves only after every node has reported that it started", async () => {
   const { supervisor, spawner, time } = scene();
   let hasServed = false;
   supervisor.served.then(() => hasServed = true);
@@ -62,7 +62,7 @@ Deno.test("the cluster has served once each of its nodes has", async () => {
   await supervisor.stop();
 });
 
-Deno.test("a node that served and dies is started again, each time a little later", async () => {
+Deno.test("a crashed node is restarted with exponential backoff of up to 10 seconds", async () => {
   const all = scene();
   const { supervisor, spawner, time, events } = all;
   spawner.spawned[0]?.report(STARTED);
@@ -87,7 +87,7 @@ Deno.test("a node that served and dies is started again, each time a little late
   assertEquals([spawner.running, time.pending], [0, 0]);
 });
 
-Deno.test("a node that served for long is started again quickly", async () => {
+Deno.test("the restart backoff resets after a node has run for 30 seconds", async () => {
   const all = scene();
   const { supervisor, spawner, time } = all;
   spawner.spawned[0]?.report(STARTED);
@@ -104,7 +104,7 @@ Deno.test("a node that served for long is started again quickly", async () => {
   await supervisor.stop();
 });
 
-Deno.test("a node that cannot start ends the cluster, in its own words", async () => {
+Deno.test("a node that cannot start fails the cluster with that node's error message", async () => {
   const { supervisor, spawner } = scene();
   spawner.spawned[1]?.report({ event: "failed", message: "Cannot listen on 127.0.0.1:8002" });
   spawner.spawned[1]?.end({ code: 1, signal: null });
@@ -117,7 +117,7 @@ Deno.test("a node that cannot start ends the cluster, in its own words", async (
   assertEquals([spawner.running, spawner.spawned.length], [0, 3]);
 });
 
-Deno.test("a node that dies of its configuration later is not started again", async () => {
+Deno.test("a running node that exits with a configuration error (code 2) fails the cluster instead of restarting", async () => {
   const { supervisor, spawner, time } = scene();
   spawner.spawned[0]?.report(STARTED);
   await time.settle();
@@ -126,7 +126,7 @@ Deno.test("a node that dies of its configuration later is not started again", as
   await supervisor.stop();
 });
 
-Deno.test("a node whose data are damaged or wrong stays down, and the others go on", async () => {
+Deno.test("a node that exits because of damaged or mismatched data is not restarted, and the others keep running", async () => {
   for (const code of [5, 6]) {
     const { supervisor, spawner, time, events } = scene();
     spawner.spawned[0]?.report(STARTED);
@@ -141,7 +141,7 @@ Deno.test("a node whose data are damaged or wrong stays down, and the others go 
   }
 });
 
-Deno.test("stopping during the wait for a restart starts nothing any more", async () => {
+Deno.test("stopping the supervisor cancels a pending restart", async () => {
   const { supervisor, spawner, time } = scene();
   spawner.spawned[0]?.report(STARTED);
   await time.settle();
@@ -160,7 +160,7 @@ Deno.test("a node that does not stop within ten seconds is killed", async () => 
   assertEquals(events, [{ kind: "killed", node: "n2" }]);
 });
 
-Deno.test("lines that are no reports are passed on, wherever they were written", async () => {
+Deno.test("a node's output line that is not a report is emitted as a stray_line event", async () => {
   const { supervisor, spawner, time, events } = scene();
   spawner.spawned[0]?.complain("Fatal JavaScript out of memory");
   await time.settle();
@@ -172,7 +172,7 @@ Deno.test("lines that are no reports are passed on, wherever they were written",
   await supervisor.stop();
 });
 
-Deno.test("the cluster fails when its last node has ended for good", async () => {
+Deno.test("the cluster fails when all of its nodes have exited permanently", async () => {
   const { supervisor, spawner } = scene();
   for (const process of spawner.spawned) {
     process.report(STARTED);
@@ -182,7 +182,7 @@ Deno.test("the cluster fails when its last node has ended for good", async () =>
   await supervisor.stop();
 });
 
-Deno.test("the cluster starts if a majority of the nodes that are still members can", async () => {
+Deno.test("the cluster starts only if a majority of the nodes that are still members can start", async () => {
   const rows = [[[5], true], [[7], true], [[8, 8], true], [[5, 7], false], [
     [8, 5],
     false,

@@ -12,7 +12,7 @@ import { clientOf, foundStore, withTls } from "../../../server/membership/volume
 import { raftkv } from "../../fake_surroundings.ts";
 import { heavy } from "../../../support/heavy.ts";
 
-Deno.test("health does not say ok while the memory quota is full, and fails if asked to", async () => {
+Deno.test("health reports a full memory quota instead of ok, and exits 1 only with --fail-on", async () => {
   await using kv = await RaftKV.open({
     listen: "127.0.0.1:0",
     settings: { "quota-bytes": 2 ** 20 },
@@ -32,7 +32,7 @@ Deno.test("health does not say ok while the memory quota is full, and fails if a
 });
 
 Deno.test(
-  "health lists a node's findings, which need a token and fail it only with a flag",
+  "health needs a token to list problems, and exits 1 for them only with --strict or --fail-on",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -55,7 +55,7 @@ Deno.test(
   },
 );
 
-Deno.test("health does not say ok of a leader that has not noticed the loss of its majority", async () => {
+Deno.test("health reports no leader for a leader that has not yet noticed that it lost its majority", async () => {
   const leader = { nodeId: "n1", clusterId: "c1", leaderId: "n1" };
   const nodes = IDS.map((id) => ({ id, url: "", reachable: id === "n1" }));
   const error = { code: "timeout", message: "Too late", retryable: false, outcome: "not_applied" };
@@ -72,16 +72,20 @@ Deno.test("health does not say ok of a leader that has not noticed the loss of i
   assertEquals([code, stdout.split("  ")[1]], [1, "refuses writes (no leader)"]);
 });
 
-Deno.test("any node knows the disks and certificates of all", heavy, async () => {
-  await using site = new InProcessCluster(withTls());
-  await foundStore(site, "key", IDS);
-  const client = clientOf(site, "n1");
-  const { nodes } = await until("all reports", async () => {
-    const status = await client.status();
-    return status.nodes.every(({ host }) => host?.disk !== undefined) && status;
-  });
-  for (const { host } of nodes) {
-    assertEquals([host?.lacks, host?.certificate?.subject], [[], "CN=n1"]);
-    assert(host!.disk!.usedBytes > 0 && host!.disk!.freeBytes! > 0);
-  }
-});
+Deno.test(
+  "one node's status includes the disk usage and certificate of every node",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(withTls());
+    await foundStore(site, "key", IDS);
+    const client = clientOf(site, "n1");
+    const { nodes } = await until("all reports", async () => {
+      const status = await client.status();
+      return status.nodes.every(({ host }) => host?.disk !== undefined) && status;
+    });
+    for (const { host } of nodes) {
+      assertEquals([host?.lacks, host?.certificate?.subject], [[], "CN=n1"]);
+      assert(host!.disk!.usedBytes > 0 && host!.disk!.freeBytes! > 0);
+    }
+  },
+);

@@ -64,7 +64,7 @@ async function verdictOn(
 
 const EMPTIED = { storeId: "empty", leaderId: "n1", members: ["n1"] };
 
-Deno.test("another store at a member's URL is critical, whether or not it is an endpoint", async () => {
+Deno.test("health reports a different store at a member's URL as critical, even if that URL is not a given endpoint", async () => {
   for (const given of [["n1", "n2"], ["n2"]]) {
     const { findings, splits } = await verdictOn({ n1: EMPTIED, n2: { misses: ["n1"] } }, given);
     assertEquals(splits.map(({ toStop }) => toStop), [[urlOf("n1")]]);
@@ -76,7 +76,7 @@ Deno.test("another store at a member's URL is critical, whether or not it is an 
   }
 });
 
-Deno.test("the operator chooses between stores that list each other, or if the listing one is down", async () => {
+Deno.test("health names no node to stop if two stores list each other, or if the listing store has no leader", async () => {
   const mutual = await verdictOn({ n1: { storeId: "restored" }, n2: {} });
   const down = await verdictOn({ n1: EMPTIED, n2: { leaderId: null, misses: ["n1", "n3"] } });
   for (const { splits, findings } of [mutual, down]) {
@@ -85,11 +85,11 @@ Deno.test("the operator chooses between stores that list each other, or if the l
   }
 });
 
-Deno.test("a missing store id is no second store", async () => {
+Deno.test("health does not treat a node without a store id as a second store", async () => {
   assertEquals((await verdictOn({ n1: { storeId: null }, n2: {} })).findings, []);
 });
 
-Deno.test("two leaders that each confirm a quorum are critical", async () => {
+Deno.test("health reports two leaders that each confirm a quorum as critical", async () => {
   for (const n1 of [{ leaderId: "n1" }, { leaderId: "n1", term: 1 }, { term: 1 }]) {
     const { findings } = await verdictOn({ n1, n2: {} });
     assertEquals(findings.map(({ level }) => level), ["critical"]);
@@ -97,7 +97,7 @@ Deno.test("two leaders that each confirm a quorum are critical", async () => {
   }
 });
 
-Deno.test("a copy that leads in its original's term is critical, and a second URL of the leader is not", async () => {
+Deno.test("health reports a cloned leader in the same term as critical, but not the same leader at a second URL", async () => {
   const findingsFor = async (revisions: readonly [number, number]) =>
     (await verdictOn({ n2: { revisions: [9, 9] }, other: { id: "n2", revisions } })).findings;
   const [finding] = await findingsFor([7, 8]);
@@ -105,18 +105,18 @@ Deno.test("a copy that leads in its original's term is critical, and a second UR
   assertEquals(await findingsFor([7, 9]), []);
 });
 
-Deno.test("a leader that an election has deposed is no second leader", async () => {
+Deno.test("health does not count a deposed leader as a second leader", async () => {
   for (const read of ["failure", "next term"] as const) {
     assertEquals((await verdictOn({ n1: { leaderId: "n1", term: 1, read }, n2: {} })).findings, []);
   }
 });
 
-Deno.test("the only endpoint advises no recovery while it is cut off from a serving majority", async () => {
+Deno.test("health reports only broken links if its sole endpoint is partitioned from a working majority", async () => {
   const nodes = { n1: { leaderId: null, misses: ["n2", "n3"] }, n2: { misses: ["n1"] } };
   assertEquals((await verdictOn(nodes, ["n1"])).findings.map(({ kind }) => kind), ["link", "link"]);
 });
 
-Deno.test("a silent endpoint is unused only if every member has responded", async () => {
+Deno.test("withoutUnusedEndpoints drops an unresponsive endpoint only if every member has responded", async () => {
   const silent = { endpoint: urlOf("n2"), error: "Refused" };
   const viewOf = async (members: readonly string[]) => {
     const client = clientOf("n1", { members });

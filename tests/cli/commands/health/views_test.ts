@@ -47,7 +47,7 @@ function problemsIn(...views: readonly View[]): string[] {
     .map(({ level, problem }) => `${level}: ${problem}`);
 }
 
-Deno.test("a member that another node reaches is not silent: a link is down", () => {
+Deno.test("health reports a broken link, not a down member, if another node can reach that member", () => {
   const n1 = viewOf("n1", { misses: ["n3"] });
   const link = ["warning: The link between n1 and n3 is down, although both run."];
   assertEquals(problemsIn(n1, viewOf("n2"), viewOf("n3", { misses: ["n1"] })), link);
@@ -57,7 +57,7 @@ Deno.test("a member that another node reaches is not silent: a link is down", ()
   assertEquals(problemsIn(n1, viewOf("n3", { clusterId: "other" })), silent);
 });
 
-Deno.test("a missing link names the URL that is dialled, from either end", () => {
+Deno.test("health's advice for a broken link names the dialled URL, whichever end reports it", () => {
   const views = [viewOf("n1", { misses: ["n3"] }), viewOf("n2"), viewOf("n3", { misses: ["n1"] })];
   for (const view of [views[0]!, views[2]!]) {
     const { remedy } = findingsIn(view, views)[0]!;
@@ -65,7 +65,7 @@ Deno.test("a missing link names the URL that is dialled, from either end", () =>
   }
 });
 
-Deno.test("nodes that are cut off advise no recovery, and are critical only if none leads", () => {
+Deno.test("health reports partitioned nodes as broken links, which are critical only if there is no leader", () => {
   const alone = (id: string) =>
     viewOf(id, { misses: IDS.filter((other) => other !== id), leaderId: null });
   assertEquals(problemsIn(viewOf("n1", { misses: ["n3"] }), alone("n3")), [
@@ -76,7 +76,7 @@ Deno.test("nodes that are cut off advise no recovery, and are critical only if n
   assertEquals(levels, Array(3).fill("critical: The link"));
 });
 
-Deno.test("writes through a node fail if too many disks are full, or it has lost its leader", () => {
+Deno.test("writeRefusalOf returns storage_full if the leader's or too many disks are full, and no_leader without one", () => {
   const refusalAt = (view: View, ...others: View[]) => writeRefusalOf(view, [view, ...others]);
   assertEquals(refusalAt(viewOf("n2", { fullDisks: ["n2"] })), undefined);
   assertEquals(refusalAt(viewOf("n1", { fullDisks: ["n2", "n3"] })), "storage_full");
@@ -89,7 +89,7 @@ Deno.test("writes through a node fail if too many disks are full, or it has lost
   assertEquals(refusalAt({ health: follower!, status }), "no_leader");
 });
 
-Deno.test("a member is down since the last node lost it, and a guess yields to a witness", () => {
+Deno.test("a member's downtime starts when the last node lost contact, and exact times take precedence over estimates", () => {
   const sinceIn = (...onsets: readonly (readonly [ageMs: number, isExact: boolean])[]) => {
     const views = onsets.map(([ageMs, isExact], at): View => {
       const { health, status } = viewOf(IDS[at]!, { misses: ["n3"] });

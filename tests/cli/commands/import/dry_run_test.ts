@@ -8,7 +8,7 @@ import { heavy } from "../../../support/heavy.ts";
 
 const ENV = { files: { ".env": "DB_HOST=pg\nDEBUG=1\n" } };
 
-Deno.test("--prefix puts the keys of every kind of file under a prefix", () =>
+Deno.test("import --prefix prepends a prefix to the keys of a file, and is rejected for URL and SQLite sources", () =>
   withNode(async ({ kv, command }) => {
     await command("import .env --prefix shop/", ENV);
     await command("import - --prefix mail.", { stdin: '{"key":"a","value":1}\n' });
@@ -21,7 +21,7 @@ Deno.test("--prefix puts the keys of every kind of file under a prefix", () =>
     }
   }));
 
-Deno.test("a dry run names the values that the real run replaces, on standard error", () =>
+Deno.test("import --dry-run lists on stderr the keys that the real import would overwrite", () =>
   withNode(async ({ kv, command }) => {
     const { revision } = await kv.put("shop/DB_HOST", "production");
     const { code, stdout, stderr } = await command("import .env --prefix shop/ --dry-run", ENV);
@@ -38,7 +38,7 @@ Deno.test("a dry run names the values that the real run replaces, on standard er
   }));
 
 Deno.test(
-  "a dry run stops where the real run stops, and the advised --skip gets past that",
+  "import --dry-run predicts the line where the real import fails, and the suggested --skip gets past it",
   heavy,
   () =>
     withNode(async ({ kv, command }) => {
@@ -74,7 +74,7 @@ Deno.test(
     }),
 );
 
-Deno.test("--skip gets past a line that cannot be read", () =>
+Deno.test("import --skip continues past an unparsable line", () =>
   withNode(async ({ kv, command }) => {
     const stdin = '{"key":"a","value":1}\n{"key":\n{"key":"c","value":3}\n';
     assertStringIncludes((await command("import -", { stdin })).stderr, "out with --skip 2\n");
@@ -82,7 +82,7 @@ Deno.test("--skip gets past a line that cannot be read", () =>
     assertEquals(await kv.count(), 2);
   }));
 
-Deno.test("a dry run tells what the token forbids, and what it could not check", () =>
+Deno.test("import --dry-run reports writes that the token may not make, and checks that it could not perform", () =>
   withToken({ read: ["shop/", "mail/"], write: ["shop/"] }, async ({ command, env }) => {
     const notesOf = async (prefix: string) => {
       const { code, stderr } = await command(`import .env --prefix ${prefix} --dry-run`, ENV);
@@ -101,14 +101,18 @@ Deno.test("a dry run tells what the token forbids, and what it could not check",
     }
   }));
 
-Deno.test("a dry run predicts a full store", heavy, () =>
-  withNode(async ({ command }) => {
-    const linesOf = (count: number) =>
-      Array.from({ length: count }, (_, at) => `k${at}=${"x".repeat(500_000)}\n`).join("");
-    for (const [count, isFull] of [[10, false], [45, true]] as const) {
-      const stdin = linesOf(count);
-      const { stderr } = await command("import - --dry-run", { stdin });
-      assertEquals(stderr.includes("quota"), isFull, stderr);
-      assertEquals((await command("import -", { stdin })).code, Number(isFull));
-    }
-  }, { "quota-bytes": `${16 * 2 ** 20}` }));
+Deno.test(
+  "import --dry-run predicts whether the import would exceed the quota",
+  heavy,
+  () =>
+    withNode(async ({ command }) => {
+      const linesOf = (count: number) =>
+        Array.from({ length: count }, (_, at) => `k${at}=${"x".repeat(500_000)}\n`).join("");
+      for (const [count, isFull] of [[10, false], [45, true]] as const) {
+        const stdin = linesOf(count);
+        const { stderr } = await command("import - --dry-run", { stdin });
+        assertEquals(stderr.includes("quota"), isFull, stderr);
+        assertEquals((await command("import -", { stdin })).code, Number(isFull));
+      }
+    }, { "quota-bytes": `${16 * 2 ** 20}` }),
+);

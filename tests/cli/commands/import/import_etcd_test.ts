@@ -58,7 +58,7 @@ async function twoNodes(site: InProcessCluster, owned: DisposableStack) {
 }
 
 Deno.test(
-  "an import copies keys, leases and the order of locks, above the source's revision",
+  "import from etcd copies keys, leases and lock order, at revisions above the source's revision",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -91,7 +91,7 @@ Deno.test(
 );
 
 Deno.test(
-  "an import names the values that it replaces, before it compacts anything",
+  "import from etcd lists the keys that it would overwrite before it compacts anything",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -111,7 +111,7 @@ Deno.test(
   },
 );
 
-Deno.test("an import reads one revision, skips ended leases, and tells of later writes", async () => {
+Deno.test("import from etcd reads at one revision, skips expired leases, and counts later writes that it missed", async () => {
   await using site = new InProcessCluster();
   using owned = new DisposableStack();
   const { source, target, args } = await twoNodes(site, owned);
@@ -146,7 +146,7 @@ async function duringImport(args: string[], work: (context: FakeSurroundings) =>
   return { code, stdout: context.stdout.text, stderr: context.stderr.text };
 }
 
-Deno.test("an import that cannot go on says why, and what it has stored", async () => {
+Deno.test("an interrupted or failed import from etcd reports the cause and what it has stored", async () => {
   await using site = new InProcessCluster();
   using owned = new DisposableStack();
   const { source, target, args } = await twoNodes(site, owned);
@@ -168,7 +168,7 @@ Deno.test("an import that cannot go on says why, and what it has stored", async 
   assertEquals(await contentsOf(target), await contentsOf(source));
 });
 
-Deno.test("a write that gets no response ends an import with the exit code for an unknown outcome", () => {
+Deno.test("import from etcd exits 3 (unknown outcome) after gRPC UNAVAILABLE, and 1 after FAILED_PRECONDITION", () => {
   const exitCodeAfter = (status: number) => {
     const failure = commandFailureOf(Object.assign(new Error("Failed"), { code: status }));
     return (moveFailure(failure, "0 keys stored") as CommandFailure).exitCode;
@@ -177,7 +177,7 @@ Deno.test("a write that gets no response ends an import with the exit code for a
   assertEquals([exitCodeAfter(unavailable), exitCodeAfter(failedPrecondition)], [3, 1]);
 });
 
-Deno.test("wrong arguments for an import of etcd are refused", async () => {
+Deno.test("import from etcd rejects invalid arguments", async () => {
   using ports = new Ports();
   const url = `http://127.0.0.1:${ports.numbers[0]}`;
   const refusals: [string, RegExp][] = [
@@ -195,7 +195,7 @@ Deno.test("wrong arguments for an import of etcd are refused", async () => {
 });
 
 Deno.test(
-  "[system] etcd is recognized by its URL, and pages adapt to large values",
+  "[system] import detects an etcd server from its URL and copies many large values",
   needs(ETCD),
   async () => {
     await using servers = await Servers.start({ isEtcd: true, size: 1 });
@@ -219,7 +219,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] an import passes TLS and the users of both stores",
+  "[system] import from etcd works with TLS and authentication on both the source and the target",
   needs(ETCD, ETCDCTL),
   async () => {
     await using servers = await Servers.start({ isEtcd: true, size: 1, hasTls: true });

@@ -27,7 +27,7 @@ function chunked(text: string | Uint8Array, size: number): ReadableStream<Uint8A
   );
 }
 
-Deno.test("lines come out whole, however the stream is torn", async () => {
+Deno.test("readLines returns complete lines for any chunk size", async () => {
   const text = '{"a": "ü☃"}\n\n  \r\n{"b": 1}\r\nlast';
   for (let size = 1; size < 40; size += 1) {
     const lines = await Array.fromAsync(readLines(chunked(text, size)));
@@ -40,7 +40,7 @@ Deno.test("lines come out whole, however the stream is torn", async () => {
   }
 });
 
-Deno.test("bytes that are no UTF-8 and lines without end are refused with their number", async () => {
+Deno.test("readLines rejects invalid UTF-8 and overlong lines with the line number", async () => {
   const broken = new Uint8Array([...encoder.encode("{}\n"), 0x22, 0xff, 0x22, 0x0a]);
   const bad = await assertRejects(() => Array.fromAsync(readLines(chunked(broken, 2))), BadLine);
   assertEquals([bad.line, bad.message.split(":")[0]], [2, "Byte 2 (0xFF) is not UTF-8"]);
@@ -77,7 +77,7 @@ async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await Promise.resolve();
 }
 
-Deno.test("as many full transactions are under way at once as the limit says", async () => {
+Deno.test("importPairs keeps IMPORT_CONCURRENCY full batches in flight", async () => {
   const waiting: (() => void)[] = [];
   const sizes = new Set<number>();
   const count = 3 * IMPORT_CONCURRENCY * BATCH_PAIRS_MAX;
@@ -94,7 +94,7 @@ Deno.test("as many full transactions are under way at once as the limit says", a
   assertEquals([most, [...sizes]], [IMPORT_CONCURRENCY, [BATCH_PAIRS_MAX]]);
 });
 
-Deno.test("large values wait for one another, however few they are", async () => {
+Deno.test("importPairs limits the bytes in flight when values are large", async () => {
   const value = rawJson(`"${"x".repeat(IMPORT_BYTES / 2 - 10)}"`);
   const large = pairs(9).map(({ pair, place }) => ({ pair: { ...pair, value }, place }));
   let [underWay, most] = [0, 0];
@@ -107,7 +107,7 @@ Deno.test("large values wait for one another, however few they are", async () =>
   assertEquals([stored, most], [9, 2]);
 });
 
-Deno.test("of two pairs with one key the later one is sent after the earlier is stored", async () => {
+Deno.test("importPairs sends a repeated key only after its earlier write has completed", async () => {
   const log: string[] = [];
   await importWith(async (batch) => {
     log.push(`send ${batch.map(({ value }) => value.json)}`);
@@ -117,7 +117,7 @@ Deno.test("of two pairs with one key the later one is sent after the earlier is 
   assertEquals(log, ["send 1,2", "stored", "send 3,4", "stored"]);
 });
 
-Deno.test("pairs of different writers share no transaction", async () => {
+Deno.test("importPairs never batches pairs that use different writers into one transaction", async () => {
   const [small, large]: [string[][], string[][]] = [[], []];
   const [ofSmall, ofLarge] = [recorder(small), recorder(large)];
   await importWith(ofSmall, {
@@ -127,7 +127,7 @@ Deno.test("pairs of different writers share no transaction", async () => {
   assertEquals([small, large], [[["a", "b"], ["e"]], [["C", "D"]]]);
 });
 
-Deno.test("the first refused pair is named, and all before it are stored", async () => {
+Deno.test("importPairs reports the first rejected pair and stores all pairs before it", async () => {
   for (const [soon, late] of [["k200", "k77"], ["k77", "k200"], ["k78", "k77"]]) {
     const stored = new Set<string>();
     const { failure } = await importWith(async (batch) => {
@@ -142,7 +142,7 @@ Deno.test("the first refused pair is named, and all before it are stored", async
   }
 });
 
-Deno.test("an import sends no further transaction while it looks for a refused pair", async () => {
+Deno.test("importPairs starts no new batch while it searches a failed batch for the rejected pair", async () => {
   const { stored } = await importWith(async (batch) => {
     if (batch[0]!.key !== "k1") return;
     await turns(9_000);
@@ -151,12 +151,12 @@ Deno.test("an import sends no further transaction while it looks for a refused p
   assertEquals(stored, (IMPORT_CONCURRENCY - 1) * BATCH_PAIRS_MAX);
 });
 
-Deno.test("the help says how many keys after a refused one may be stored", () => {
+Deno.test("import's help states how many keys after a rejected key may still be stored", () => {
   const most = (IMPORT_CONCURRENCY * BATCH_PAIRS_MAX - 1).toLocaleString("en-US");
   assert(importCommand.details!.some((text) => text.includes(`up to ${most} after it`)));
 });
 
-Deno.test("a value that nests too deep is named by its line, however deep it is", () =>
+Deno.test("import reports the line of a value that is nested too deeply, at any excess depth", () =>
   withNode(async ({ kv, command }) => {
     for (const depth of [101, 196, 197, 199, 200, 300]) {
       const deep = "[".repeat(depth) + "]".repeat(depth);
@@ -167,7 +167,7 @@ Deno.test("a value that nests too deep is named by its line, however deep it is"
     }
   }));
 
-Deno.test("a transaction that fails for no fault of a pair is not sent again in parts", async () => {
+Deno.test("importPairs does not split and resend a batch that failed with a timeout", async () => {
   for (const outcome of ["unknown", "not_applied"] as const) {
     const retryable = outcome === "not_applied";
     const error = new KvError("No luck", { code: "timeout", retryable, outcome });
@@ -180,7 +180,7 @@ Deno.test("a transaction that fails for no fault of a pair is not sent again in 
   }
 });
 
-Deno.test("pairs in doubt are counted apart, also after an earlier pair that is refused", async () => {
+Deno.test("importPairs counts pairs with an unknown outcome separately, even after an earlier pair was rejected", async () => {
   const { stored, failure } = await importWith(async ([first]) => {
     await turns(9_000);
     if (first!.line === 1) throw new Error("No luck");
@@ -191,7 +191,7 @@ Deno.test("pairs in doubt are counted apart, also after an earlier pair that is 
   assertEquals([failure?.before, stored, failure?.unknown], [0, BATCH_PAIRS_MAX, 5]);
 });
 
-Deno.test("an input that ends badly ends the import after the pairs before it", async () => {
+Deno.test("importPairs stores the pairs before a bad input line, then fails", async () => {
   const result = await importWith(recorder([]), {
     pairs: (function* () {
       yield* pairs(4);
@@ -201,7 +201,7 @@ Deno.test("an input that ends badly ends the import after the pairs before it", 
   assertEquals([result.stored, result.failure?.before, result.failure?.pair], [4, 4, undefined]);
 });
 
-Deno.test("an import goes on behind the pairs that are stored, and stops when it is told", async () => {
+Deno.test("importPairs skips the given number of pairs, and stops when its signal aborts", async () => {
   const stop = new AbortController();
   const sent: string[][] = [];
   const result = await importWith((batch) => {
@@ -212,7 +212,7 @@ Deno.test("an import goes on behind the pairs that are stored, and stops when it
   assertEquals([result.stored, result.failure?.before], [BATCH_PAIRS_MAX, 3 + BATCH_PAIRS_MAX]);
 });
 
-Deno.test("pairs from a pipe are stored while it waits for more", () =>
+Deno.test("import stores pairs from a pipe before the input ends", () =>
   withNode(async ({ kv, command }) => {
     const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
     const importing = command("import - --format raftkv", { stdinStream: readable });
@@ -223,7 +223,7 @@ Deno.test("pairs from a pipe are stored while it waits for more", () =>
     assertEquals((await importing).code, 0);
   }));
 
-Deno.test("an import takes few revisions, also with the longest keys and values", () =>
+Deno.test("import batches many keys per revision, even with maximum-length keys and large values", () =>
   withNode(async ({ kv, command }) => {
     const lines = [
       ...Array.from({ length: 1_000 }, (_, at) => ({ key: `k${at}`, value: at })),

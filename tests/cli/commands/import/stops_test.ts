@@ -23,7 +23,7 @@ function linesOf(keys: readonly string[], value = "v"): string {
   return keys.map((key) => `${JSON.stringify({ key, value })}\n`).join("");
 }
 
-Deno.test("the count has the keys after a refused one, and not the skipped ones", () =>
+Deno.test("a failed import's stored count includes keys after the rejected key and excludes skipped keys", () =>
   withNode(async ({ kv, command }) => {
     const keys = Array.from({ length: 1_000 }, (_, at) => `k${at}`);
     const refused = `{"key":"deep","value":${"[".repeat(150)}${"]".repeat(150)}}\n`;
@@ -40,7 +40,7 @@ Deno.test("the count has the keys after a refused one, and not the skipped ones"
     assertEquals(code, 1);
   }));
 
-Deno.test("a value that is too large is refused for certain, also after a node that is down", () =>
+Deno.test("import reports an oversized value as definitely not stored, even if the first endpoint is down", () =>
   withNode(async ({ env }) => {
     using ports = new Ports();
     const RAFTKV_ENDPOINTS = `http://127.0.0.1:${ports.numbers[0]},${env.RAFTKV_ENDPOINTS}`;
@@ -62,11 +62,11 @@ async function importOne(onPut: (interrupt: () => void) => void): Promise<string
   return `${await run(context)} ${context.stdout.text}${context.stderr.text}`;
 }
 
-Deno.test("Ctrl-C waits for a write through etcd's API", async () => {
+Deno.test("on Ctrl-C, import waits for an in-flight write through the etcd API to finish", async () => {
   assertMatch(await importOne((interrupt) => interrupt()), /^0 stored 1 pair/);
 });
 
-Deno.test("a write stays in doubt when its retry is refused or interrupted", async () => {
+Deno.test("import reports an unknown outcome for a timed-out write whose retry is rejected or interrupted", async () => {
   const errors = [ETCD_ERRORS.timedOut, ETCD_ERRORS.requestTooLarge];
   const refused = await importOne(() => {
     throw errors.shift();
@@ -79,7 +79,7 @@ Deno.test("a write stays in doubt when its retry is refused or interrupted", asy
   assertMatch(interrupted, /^3 .* Stopped; the outcome of 1 key is unknown\n$/);
 });
 
-Deno.test("a copy of etcd fails only after the writes of all leases have ended", async () => {
+Deno.test("EtcdCopy waits for the concurrent writes of all leases before it reports a failure", async () => {
   const bytes = Uint8Array.of(0);
   const source = {
     pairs: () => [1, 2, 3].map((lease) => ({ key: bytes, value: bytes, createRevision: 1, lease })),

@@ -85,7 +85,7 @@ function failed(code: FailureCode): Response {
   return Response.json({ error: { code, message: meaning, retryable, outcome } }, { status });
 }
 
-Deno.test("the members are listed with what they are and what they wait for", async () => {
+Deno.test("member list shows each member's URL, role and pending state", async () => {
   await using cluster = new FakeMembership();
   await cluster.run(["member", "replace", "n2", "http://n5.test:8001"]);
   const { code, stdout } = await cluster.run(["member", "list"]);
@@ -102,7 +102,7 @@ Deno.test("the members are listed with what they are and what they wait for", as
   assertEquals(JSON.parse(json.stdout).members.length, 4);
 });
 
-Deno.test("each verb orders what its name says, and says what came of it", async () => {
+Deno.test("member add, promote, remove, replace and move send the right request and print the result", async () => {
   await using cluster = new FakeMembership();
   const said = async (...args: string[]) => (await cluster.run(["member", ...args])).stdout;
   assertMatch(
@@ -130,7 +130,7 @@ Deno.test("each verb orders what its name says, and says what came of it", async
   ]);
 });
 
-Deno.test("what a node has asked for by itself is done, and told as that", async () => {
+Deno.test("member add, replace and move succeed if the joining node has already made the same change", async () => {
   await using cluster = new FakeMembership();
   const run = async (code: FailureCode, ...args: string[]) => {
     cluster.failures = [code];
@@ -165,7 +165,7 @@ Deno.test("what a node has asked for by itself is done, and told as that", async
   assertMatch((await cluster.run(["member", "remove", "n1"])).stdout, /; 1 voter is left\n$/);
 });
 
-Deno.test("the replacement of a learner can be repeated", async () => {
+Deno.test("repeating member replace for a learner succeeds and changes nothing", async () => {
   await using cluster = new FakeMembership();
   const url = "http://n5.test:8001";
   cluster.members.push({ id: "n-5", url, role: "learner", incarnation: "5eed" });
@@ -179,7 +179,7 @@ Deno.test("the replacement of a learner can be repeated", async () => {
   assertEquals((await replace("n2", "already_member")).code, 1);
 });
 
-Deno.test("--wait shows how far a newcomer has come, and ends when it votes", async () => {
+Deno.test("member add --wait shows catch-up progress and exits once the new member is a voter", async () => {
   await using cluster = new FakeMembership();
   cluster.onStatus = () => {
     cluster.appliedIndex += 100;
@@ -195,7 +195,7 @@ Deno.test("--wait shows how far a newcomer has come, and ends when it votes", as
   );
 });
 
-Deno.test("--wait does not end while the old voters are still needed", async () => {
+Deno.test("member add --wait keeps waiting during joint consensus", async () => {
   await using cluster = new FakeMembership();
   cluster.onStatus = () => {
     cluster.members = cluster.members.map((member) => ({ ...member, role: "voter" }));
@@ -206,7 +206,7 @@ Deno.test("--wait does not end while the old voters are still needed", async () 
   assertEquals([code, JSON.parse(stdout).joint], [0, false]);
 });
 
-Deno.test("--wait ends with --timeout, and the newcomer stays a member", async () => {
+Deno.test("member add --wait fails with not_caught_up after --timeout, and the new member is not removed", async () => {
   await using cluster = new FakeMembership();
   const args = ["member", "add", "http://n4.test:8001", "--wait", "--timeout", "3s", "--json"];
   const { code, stderr } = await cluster.run(args);
@@ -215,14 +215,14 @@ Deno.test("--wait ends with --timeout, and the newcomer stays a member", async (
   assertEquals(cluster.members.length, 4);
 });
 
-Deno.test("--wait names the quota for which a newcomer waits", async () => {
+Deno.test("member add --wait reports that the new member is waiting for a large enough quota", async () => {
   await using cluster = new FakeMembership();
   const args = ["member", "add", "http://n4.test:8001", "--wait", "--timeout", "3s"];
   cluster.members.push({ id: "n-0", url: args[2]!, role: "candidate", waitsFor: "quota" });
   assertMatch((await cluster.run(args)).stderr, /not a voter yet: waiting for a quota that fits/);
 });
 
-Deno.test("what was certainly refused for now is tried again, and nothing else is", async () => {
+Deno.test("member remove retries change_in_progress and no_leader, but not permanent errors or unknown outcomes", async () => {
   await using cluster = new FakeMembership();
   cluster.failures = ["change_in_progress", "no_leader"];
   assertEquals((await cluster.run(["member", "remove", "n3"])).code, 0);
@@ -244,7 +244,7 @@ Deno.test("what was certainly refused for now is tried again, and nothing else i
   assertEquals(cluster.orders.length, codes.length);
 });
 
-Deno.test("a line that makes no sense orders nothing", async () => {
+Deno.test("invalid member and move-leader arguments exit 2 without sending a change", async () => {
   await using cluster = new FakeMembership();
   const wrong = [
     ["member"],
@@ -274,13 +274,13 @@ Deno.test("a line that makes no sense orders nothing", async () => {
   assertEquals(cluster.orders, []);
 });
 
-Deno.test("--wait keeps to --expected-index", async () => {
+Deno.test("member promote --wait still sends --expected-index", async () => {
   await using cluster = new FakeMembership();
   await cluster.run(["member", "promote", "n3", "--wait", "--expected-index", "12"]);
   assertEquals(cluster.orders, [{ promote: ["n3"], expectedIndex: 12 }]);
 });
 
-Deno.test("the leadership goes to a member, or to anyone", async () => {
+Deno.test("move-leader transfers leadership to the named member, or to any member if none is named", async () => {
   await using cluster = new FakeMembership();
   assertEquals((await cluster.run(["move-leader", "n2"])).stdout, "n2 leads in term 8\n");
   assertEquals((await cluster.run(["move-leader"])).stdout, "n3 leads in term 8\n");

@@ -39,7 +39,7 @@ async function runThrough(
   return await raftkv(["member", ...line.split(" "), "--node", url, "--timeout", "60s"]);
 }
 
-Deno.test("each change is reported as made, by what another member shows", async () => {
+Deno.test("member commands confirm their change through another member if the response is lost", async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const said = async (line: string) => {
@@ -68,7 +68,7 @@ Deno.test("each change is reported as made, by what another member shows", async
   assertEquals(await said(`promote ${second.nodeId}`), `${second.nodeId} votes; 2 voters in all\n`);
 });
 
-Deno.test("a command that waits goes on at the other members", async () => {
+Deno.test("member add --wait continues through the other members after its endpoint goes away", async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const adding = runThrough(first, `add ${site.url("vacant")} --wait`);
@@ -77,7 +77,7 @@ Deno.test("a command that waits goes on at the other members", async () => {
   assertEquals((await adding).stdout, `${second.nodeId} votes; 2 voters in all\n`);
 });
 
-Deno.test("the outcome stays unknown unless the members have changed as requested", async () => {
+Deno.test("member commands exit 3 after a lost response if the member list does not show the requested change", async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const lost = await runThrough(first, `add ${site.url("vacant")}`, { isPassed: false });
@@ -86,7 +86,7 @@ Deno.test("the outcome stays unknown unless the members have changed as requeste
   assertEquals((await runThrough(first, "promote n1")).code, 3);
 });
 
-Deno.test("the members of another store do not confirm a change", async () => {
+Deno.test("the member list of a different store does not confirm a change whose response was lost", async () => {
   await using site = new InProcessCluster(JOINING);
   const [first, other] = await Promise.all([site.startAt("a"), site.startAt("b")]);
   await runThrough(first, `add ${site.url("vacant")} --learner`);
@@ -96,7 +96,7 @@ Deno.test("the members of another store do not confirm a change", async () => {
   assertEquals([code, stdout], [3, ""]);
 });
 
-Deno.test("a member reports its own removal", heavy, async () => {
+Deno.test("member remove succeeds when sent to the member being removed", heavy, async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   for (const name of ["b", "c"]) {

@@ -6,7 +6,7 @@ import { raftkv } from "../../fake_surroundings.ts";
 /** The requests that the old member answers before it has been replaced. */
 const REQUESTS_MAX = 8;
 
-Deno.test("--wait goes on at another member when its endpoint has been replaced", async () => {
+Deno.test("member replace --wait continues through another member once its only endpoint has been replaced", async () => {
   let requests = 0;
   const respond = (nodeId: string): Response => {
     if (nodeId === "old" && ++requests > REQUESTS_MAX) return new Response(null, { status: 502 });

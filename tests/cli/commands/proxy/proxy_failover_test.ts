@@ -2,7 +2,7 @@ import { bankThrough } from "./proxy_bank.ts";
 import { slow } from "../../../support/needs.ts";
 
 Deno.test(
-  "[system] killed leaders cause no error, count nothing twice, and end no watch",
+  "[system] clients of the proxy see no errors, duplicate writes or ended watches when leaders are killed",
   slow,
   async () => {
     await bankThrough(["kill", "kill"]);

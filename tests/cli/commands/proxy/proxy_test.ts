@@ -42,7 +42,7 @@ async function tamperedNode(onWrite: (response: Response) => Response | Promise<
   return { kv, flag: `--node=127.0.0.1:${server.addr.port}`, [Symbol.asyncDispose]: close };
 }
 
-Deno.test("a write whose response is lost is repeated, and counts once", async () => {
+Deno.test("the proxy retries a write whose response is lost, and the write is applied once", async () => {
   let writes = 0;
   await using node = await tamperedNode((real) =>
     ++writes < 3 ? new Response("", { status: 502 }) : real
@@ -53,7 +53,7 @@ Deno.test("a write whose response is lost is repeated, and counts once", async (
   assertEquals(Number((await kv.get([1])).value), 1);
 });
 
-Deno.test("a write that stays in doubt fails the program, which does not repeat it", async () => {
+Deno.test("a write whose outcome stays unknown fails in the Deno KV client and is applied at most once", async () => {
   await using node = await tamperedNode(() => new Response("", { status: 502 }));
   await using proxy = await runProxy([node.flag, "--timeout=3s"]);
   using kv = await openRemote(proxy.url);
@@ -61,7 +61,7 @@ Deno.test("a write that stays in doubt fails the program, which does not repeat 
   assert(Number((await node.kv.get([1])).value) <= 1);
 });
 
-Deno.test("only a failure that had no effect and may pass has a status from 500 on", () => {
+Deno.test("failureResponse uses a 5xx status only for retryable failures that were not applied", () => {
   for (const code of [...Object.keys(FAILURES) as FailureCode[], "unrecognized"] as const) {
     for (const retryable of [false, true]) {
       const failure = { code, retryable, message: "" };
@@ -74,14 +74,14 @@ Deno.test("only a failure that had no effect and may pass has a status from 500 
   }
 });
 
-Deno.test("without a node the program is told to retry, and the operator why", async () => {
+Deno.test("the proxy returns 503 and logs the node's address if no node is reachable", async () => {
   using ports = new Ports();
   await using proxy = await runProxy([`--node=127.0.0.1:${ports.numbers[0]}`, "--timeout=50ms"]);
   assertEquals((await proxy.post(WRITE)).status, 503);
   assertStringIncludes(proxy.context.stderr.text, `127.0.0.1:${ports.numbers[0]}`);
 });
 
-Deno.test("a stopping proxy finishes its write, refuses the next, and ends its watches", async () => {
+Deno.test("a stopping proxy finishes an in-flight write, rejects new writes with 503, and ends watches", async () => {
   const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   await using node = await tamperedNode((response) => {
     arrived.resolve();
@@ -98,7 +98,7 @@ Deno.test("a stopping proxy finishes its write, refuses the next, and ends its w
   await Promise.all([write, stopped, watch.bytes()]);
 });
 
-Deno.test("a write that outlasts the stop is reported as in doubt", async () => {
+Deno.test("a write still in flight when the proxy closes gets 409 (unknown outcome)", async () => {
   const hung = new KvConnectClient({
     endpoints: ["http://n1"],
     fetch: (_, { signal }) => new Promise((_, reject) => signal?.addEventListener("abort", reject)),
@@ -110,7 +110,7 @@ Deno.test("a write that outlasts the stop is reported as in doubt", async () => 
   assertEquals((await response).status, 409);
 });
 
-Deno.test("the program's token reaches the node over TLS, and that of the environment does not", async () => {
+Deno.test("the proxy forwards the client's token over TLS and never substitutes RAFTKV_TOKEN", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.closed, ...site.tls });
   const ca = site.files.write("authority.pem", site.certificates("client").ca);
@@ -124,7 +124,7 @@ Deno.test("the program's token reaches the node over TLS, and that of the enviro
   }
 });
 
-Deno.test("the proxy names itself as the endpoint, and refuses web pages and other routes", async () => {
+Deno.test("the proxy advertises its own URL as the endpoint, and rejects cross-origin requests and other routes", async () => {
   await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
   await using proxy = await runProxy(["--node", store.node.url]);
   for (const version of [1, 3]) {
@@ -146,7 +146,7 @@ Deno.test("the proxy names itself as the endpoint, and refuses web pages and oth
   assertStringIncludes(taken.stderr, "The port is taken");
 });
 
-Deno.test("a watch that its program cancels ends at the node", async () => {
+Deno.test("cancelling a watch through the proxy also ends the watch on the node", async () => {
   await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
   await using proxy = await runProxy(["--node", store.node.url]);
   using kv = await openRemote(proxy.url);
@@ -163,7 +163,7 @@ Deno.test("a watch that its program cancels ends at the node", async () => {
   await until("the watch to end", async () => await watches() === 0);
 });
 
-Deno.test("many tokens close the idle client that was used first, but none in use", async () => {
+Deno.test("ClientPool evicts the oldest idle client when full, but never a client in use", async () => {
   const pool = new ClientPool((token) => new KvConnectClient({ endpoints: ["http://n1"], token }));
   const use = (token: string) => {
     using held = pool.acquire(token);
@@ -176,14 +176,14 @@ Deno.test("many tokens close the idle client that was used first, but none in us
   await pool.close();
 });
 
-Deno.test("a wrong flag ends the proxy before it listens", async () => {
+Deno.test("the proxy exits 2 on an invalid flag before it listens", async () => {
   for (const flag of ["--listen=here", "--node=ftp://n1", "--timeout=soon", "--token-file=a"]) {
     const { code, stdout } = await raftkv(["proxy", flag]);
     assertEquals([code, stdout], [2, ""], flag);
   }
 });
 
-Deno.test("large requests beyond 32 MiB are told to retry, and small ones pass", async () => {
+Deno.test("with 32 MiB of requests in flight, the proxy returns 503 for a large request but forwards a small one", async () => {
   const answer = Promise.withResolvers<Uint8Array>();
   const client = { write: () => answer.promise } as unknown as KvConnectClient;
   const forwarder = new Forwarder(new ClientPool(() => client), () => {});

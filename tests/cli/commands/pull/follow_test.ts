@@ -47,14 +47,14 @@ class Scene {
   }
 }
 
-Deno.test("changes during an action, and the rest of their burst, cause one more action", async () => {
+Deno.test("follow() coalesces a burst of changes that begins during an action into one further action", async () => {
   const scene = new Scene();
   const onAct = () => (scene.change(), scene.change(), true);
   const onPause = () => void (scene.state < 4 && scene.change());
   assertEquals(await scene.play(2, { onAct, onPause }), "act0 5 5 5 act4");
 });
 
-Deno.test("changes that never pause do not put the action off for ever", async () => {
+Deno.test("follow() runs the action after a bounded delay even if changes never stop", async () => {
   const scene = new Scene();
   const log = await scene.play(2, {
     onAct: () => (scene.change(), true),
@@ -63,7 +63,7 @@ Deno.test("changes that never pause do not put the action off for ever", async (
   assertEquals(log, `act0 ${"5 ".repeat(10)}act11`);
 });
 
-Deno.test("a failed action is repeated after a pause that grows up to a minute", async () => {
+Deno.test("follow() retries a failed action with exponential backoff of up to a minute", async () => {
   const log = await new Scene().play(9, { onAct: () => false, onPause: () => {} });
   assertEquals(log.replaceAll("act0", "").trim().split(/ +/).map(Number), [
     ...[1_000, 2_000, 4_000, 8_000, 16_000, 32_000],
@@ -71,7 +71,7 @@ Deno.test("a failed action is repeated after a pause that grows up to a minute",
   ]);
 });
 
-Deno.test("a change ends the pause after a failure", async () => {
+Deno.test("follow() cuts the retry backoff short when a change arrives", async () => {
   const scene = new Scene();
   const onPause = (ms: number) => ms === 5 || (queueMicrotask(() => scene.change()), false);
   assertEquals(await scene.play(2, { onAct: () => false, onPause }), "act0 1000 5 act1");

@@ -12,7 +12,7 @@ import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll } from "./folders.ts";
 import { IS_WINDOWS, unlessWindows } from "../../../support/windows.ts";
 
-Deno.test("no key writes outside the folder or into a hidden path", () =>
+Deno.test("pull skips keys that would write outside the folder or to a hidden or invalid path", () =>
   withNode(async ({ command, kv }) => {
     using site = folderOf({ "outside/file": "safe", "in/.git/config": "safe", "in/dir/x": "safe" });
     const before = filesIn(site.path);
@@ -33,7 +33,7 @@ Deno.test("no key writes outside the folder or into a hidden path", () =>
   }));
 
 Deno.test(
-  "no key writes through a link, and --delete neither removes nor follows one",
+  "pull never writes through a symlink, and --delete neither removes nor follows symlinks",
   unlessWindows("links"),
   () =>
     withNode(async ({ command, kv }) => {
@@ -58,7 +58,7 @@ Deno.test(
     }),
 );
 
-Deno.test("only --delete removes files, and only those that are not left out", () =>
+Deno.test("pull removes files only with --delete, and spares hidden and excluded files", () =>
   withNode(async ({ command, kv }) => {
     const spared = { "in/.env": "1", "in/.git/x": "1", "in/own/x": "1", "outside/file": "1" };
     using site = folderOf({ ...spared, "in/old": "1", "in/sub/old": "1" });
@@ -76,7 +76,7 @@ Deno.test("only --delete removes files, and only those that are not left out", (
     assertEquals(filesIn(site.path), { ...spared, "in/new": "2" });
   }));
 
-Deno.test("with --delete a file becomes a folder, and a folder a file unless something must stay", () =>
+Deno.test("pull --delete replaces a file with a folder and vice versa, unless the folder holds a hidden file", () =>
   withNode(async ({ command, kv }) => {
     using folder = folderOf({ "a": "1", "b/c/d": "1", "kept/.hidden": "1" });
     await putAll(kv, { "a/x": "2", "b": "2", "kept": "2" });
@@ -84,7 +84,7 @@ Deno.test("with --delete a file becomes a folder, and a folder a file unless som
     assertEquals(filesIn(folder.path), { "a/x": "2", "b": "2", "kept/.hidden": "1" });
   }));
 
-Deno.test("where case is ignored, two keys never share a file, and a key's file is not deleted", () => {
+Deno.test("on a case-insensitive file system, planPull skips colliding keys and keeps a file that differs only in case", () => {
   using folder = folderOf({ readme: "1", old: "1" });
   const keys = ["A/x", "README", "a/y", "caf\u00e9", "cafe\u0301"]
     .map((name) => ({ name, raw: new RawValue('"1"') }));
@@ -98,18 +98,18 @@ Deno.test("where case is ignored, two keys never share a file, and a key's file 
   assertEquals([skipped.map(({ name }) => name), deletions], [["a/y", "cafe\u0301"], ["old"]]);
 });
 
-Deno.test("names that are special on Windows are refused only there", () => {
+Deno.test("pull rejects file names that are special on Windows only on Windows", () => {
   for (const name of ["a\\..\\..\\b", "c:x", "a/NUL.txt", "end.", "end ", "GIT~1/config"]) {
     assertNotEquals(refusalOfName(name, "windows"), null, name);
     assertEquals(refusalOfName(name, "linux"), null, name);
   }
 });
 
-Deno.test("a key that is not UTF-8 has no file, since two of them could share one", () => {
+Deno.test("pull rejects a key that is not valid UTF-8 as a file name", () => {
   assertEquals(refusalOfName("a\udc80"), "its name is not UTF-8");
 });
 
-Deno.test("--delete spares the credentials in use, and what --exclude names by its full path", (t) =>
+Deno.test("pull --delete spares the token and CA files in use, and files excluded by absolute path", (t) =>
   withToken({ read: ["p/"], write: [] }, async ({ env: { RAFTKV_TOKEN = "", ...env }, kv }) => {
     const spared = { "in/token": RAFTKV_TOKEN, "in/ca": "1", "in/a.local": "1", "in/own/x": "1" };
     using site = folderOf({ ...spared, "in/old": "1" });
@@ -121,7 +121,7 @@ Deno.test("--delete spares the credentials in use, and what --exclude names by i
     await raftkv(line.split(" "), { env: { ...env, ...files } });
     assertEquals(filesIn(site.path), { ...spared, "in/new": "2" });
     await t.step({
-      ...unlessWindows("links").step("behind a link"),
+      ...unlessWindows("links").step("with the token file given as a symlink"),
       fn: async () => {
         files.RAFTKV_TOKEN_FILE = `${site.path}/link`;
         Deno.symlinkSync("in/token", files.RAFTKV_TOKEN_FILE);
@@ -131,7 +131,7 @@ Deno.test("--delete spares the credentials in use, and what --exclude names by i
     });
   }));
 
-Deno.test("--delete spares the certificates in use", async () => {
+Deno.test("pull --delete spares the TLS certificate and key files in use", async () => {
   await using site = new InProcessCluster();
   const node = await site.start(site.tls);
   using folder = folderOf({ ...site.certificates("client"), old: "1" });
@@ -145,7 +145,7 @@ Deno.test("--delete spares the certificates in use", async () => {
   assertEquals(Object.keys(filesIn(path)).sort(), ["ca", "cert", "key", "new"]);
 });
 
-Deno.test("--delete refuses the root of the file system in any spelling", async (t) => {
+Deno.test("pull --delete rejects the file system root, however its path is written", async (t) => {
   // Without a node, not even a broken guard lets the pull reach a file.
   await using absent = new InProcessCluster(IN_MEMORY);
   const env = { RAFTKV_ENDPOINTS: absent.url("n1") };
@@ -156,7 +156,7 @@ Deno.test("--delete refuses the root of the file system in any spelling", async 
   };
   for (const folder of ["/", IS_WINDOWS ? "C:\\." : "//.", "/missing/.."]) await refuses(folder);
   await t.step({
-    ...unlessWindows("links").step("behind a link"),
+    ...unlessWindows("links").step("with a symlink to the root"),
     fn: async () => {
       using site = folderOf({});
       Deno.symlinkSync("/", `${site.path}/link`);

@@ -7,7 +7,7 @@ import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll, Reloads } from "./folders.ts";
 import { IS_WINDOWS } from "../../../support/windows.ts";
 
-Deno.test("a folder that went through sync and pull has no difference", () =>
+Deno.test("a folder round-trips through sync and pull without differences", () =>
   withNode(async ({ command }) => {
     const exact = {
       "bom.txt": "\ufeffé\r\n",
@@ -40,7 +40,7 @@ Deno.test("a folder that went through sync and pull has no difference", () =>
     assertEquals(Object.keys(filesIn(copy)).sort(), Object.keys(filesIn(source.path)).sort());
   }));
 
-Deno.test("values that sync would not have written get a file that stays equal", () =>
+Deno.test("pull writes values that sync did not create to files that a second pull leaves unchanged", () =>
   withNode(async ({ command, kv }) => {
     using folder = folderOf({ "bytes.json": "{" });
     await kv.put("p/size", rawJson("12345678901234567890"));
@@ -56,7 +56,7 @@ Deno.test("values that sync would not have written get a file that stays equal",
     assertStringIncludes((await command(`pull p/ ${folder.path}`)).stdout, ": 0 written");
   }));
 
-Deno.test("an equal file is not touched and causes no reload, and a changed one keeps its mode", () =>
+Deno.test("pull neither rewrites nor reloads for an unchanged file, and a changed file keeps its mode", () =>
   withNode(async ({ command, kv }) => {
     using folder = folderOf({ "app.json": '{\n  "a": 1\n}\n', "secret": "old" });
     const statOf = (name: string) => Deno.statSync(`${folder.path}/${name}`);
@@ -77,7 +77,7 @@ Deno.test("an equal file is not touched and causes no reload, and a changed one 
     assert(statOf("secret").ino !== secret.ino, "it was renamed into place");
   }));
 
-Deno.test("a reload that has not succeeded is run by the next pull, although nothing differs", () =>
+Deno.test("the next pull reruns a failed reload command even if no file has changed", () =>
   withNode(async ({ command, kv }) => {
     using folder = folderOf({});
     const reloads = new Reloads(folder.path);
@@ -91,7 +91,7 @@ Deno.test("a reload that has not succeeded is run by the next pull, although not
     assertEquals([reloads.seen.length, filesIn(folder.path)], [2, { a: "1" }]);
   }));
 
-Deno.test("a wrong line of pull changes nothing", () =>
+Deno.test("pull exits 2 on invalid arguments and changes no file", () =>
   withNode(async ({ command, kv }) => {
     using folder = folderOf({ old: "1" });
     await putAll(kv, { a: "1" });
@@ -109,7 +109,7 @@ Deno.test("a wrong line of pull changes nothing", () =>
     assertEquals(filesIn(folder.path), { old: "1" });
   }));
 
-Deno.test("a dry run shows the plan, and neither changes a file nor runs the command", () =>
+Deno.test("pull --dry-run prints the plan without changing files or running the reload command", () =>
   withNode(async ({ command, kv }) => {
     using folder = folderOf({ old: "1" });
     await putAll(kv, { a: "1" });
@@ -126,7 +126,7 @@ Deno.test("a dry run shows the plan, and neither changes a file nor runs the com
     assertEquals(Array.from(Deno.readDirSync(folder.path), ({ name }) => name), ["old"]);
   }));
 
-Deno.test("--raw writes a text into a .json file as it is, and other JSON as always", () =>
+Deno.test("pull --raw writes a string value to a .json file unquoted, and other values as JSON", () =>
   withNode(async ({ command, kv }) => {
     using folder = folderOf({});
     await kv.put("p/text.json", '{"a": 1}');
@@ -138,7 +138,7 @@ Deno.test("--raw writes a text into a .json file as it is, and other JSON as alw
     assertStringIncludes((await command(`${line} --raw`)).stdout, ": 0 written");
   }));
 
-Deno.test("Consul's folder keys are ignored, and alone allow no deletion", () =>
+Deno.test("pull ignores Consul folder keys, and --delete fails if the prefix has no other keys", () =>
   withNode(async ({ command, kv }) => {
     using folder = folderOf({ old: "1" });
     const stdin = JSON.stringify(["p/", "p/sub/"].map((key) => ({ key, flags: 0, value: null })));

@@ -36,7 +36,7 @@ function watcherOf({ folder, runProgram }: Pick<Reloads, "folder" | "runProgram"
   return { pull, stderr: context.stderr };
 }
 
-Deno.test("after its start, a watcher also reloads the files that another pull has changed", async () => {
+Deno.test("after its first pull, pull --watch runs its reload command even if another pull already updated the files", async () => {
   using folder = folderOf({});
   const reloads = new Reloads(folder.path);
   const [other, watcher] = [watcherOf(new Reloads(folder.path)), watcherOf(reloads)];
@@ -48,7 +48,7 @@ Deno.test("after its start, a watcher also reloads the files that another pull h
   assertEquals(watcher.stderr.text, "");
 });
 
-Deno.test("the success of another pull does not end the retries of a watcher's command", async () => {
+Deno.test("pull --watch keeps retrying its failed reload command even after another pull succeeds", async () => {
   using folder = folderOf({});
   const reloads = new Reloads(folder.path);
   reloads.code = 1;
@@ -61,7 +61,7 @@ Deno.test("the success of another pull does not end the retries of a watcher's c
   assertEquals(reloads.seen.length, 4);
 });
 
-Deno.test("a command that takes long gets a note", async () => {
+Deno.test("pull prints a note if the reload command is still running after 30 s", async () => {
   using folder = folderOf({});
   const runProgram = (): Promise<number> => until("the note", () => stderr.text !== "" && 0);
   const { pull, stderr } = watcherOf({ folder: folder.path, runProgram }, () => Promise.resolve());

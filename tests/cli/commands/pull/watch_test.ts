@@ -12,7 +12,7 @@ import { startCommand } from "../../started_command.ts";
 import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll, Reloads } from "./folders.ts";
 
-Deno.test("a watching pull leaves the files alone in an outage, and reloads whole revisions", async () => {
+Deno.test("pull --watch keeps its files during an outage, and reloads only after writing a complete revision", async () => {
   await using site = new InProcessCluster();
   const env = { RAFTKV_ENDPOINTS: site.url("n1") };
   using folder = folderOf({ a: "0", b: "0" });
@@ -40,7 +40,7 @@ Deno.test("a watching pull leaves the files alone in an outage, and reloads whol
   assertEquals(stderr.text.match(/p\/\.bad/g)?.length, 1);
 });
 
-Deno.test("a watching pull runs a failed command again without a change", () =>
+Deno.test("pull --watch retries a failed reload command without waiting for a change", () =>
   withNode(async ({ env, kv }) => {
     using folder = folderOf({});
     await putAll(kv, { a: "1" });
@@ -50,14 +50,14 @@ Deno.test("a watching pull runs a failed command again without a change", () =>
     await until("a success", () => runs > 1 && Object.keys(filesIn(folder.path)).length === 1);
   }));
 
-Deno.test("a watching pull fails at its start if the token may not read the prefix", () =>
+Deno.test("pull --watch exits 1 at startup if the token may not read the prefix", () =>
   withToken({ read: ["own/"], write: [] }, async ({ command }) => {
     using folder = folderOf({});
     assertEquals((await command(`pull p/ ${folder.path} --watch`)).code, 1);
   }));
 
 Deno.test(
-  "a watcher deletes nothing after an empty start, even at a higher revision",
+  "pull --watch --delete deletes nothing after the store is replaced by a fresh store with a higher revision",
   heavy,
   async () => {
     await using site = new InProcessCluster();
@@ -81,7 +81,7 @@ Deno.test(
   },
 );
 
-Deno.test("a restore is no empty start, and without ids a lower revision tells of one", async () => {
+Deno.test("Lineage detects a store that restarted empty by its id or a lower revision, but does not flag a restore", async () => {
   const cases: [states: [storeId: string | undefined, revision: number][], breaks: boolean][] = [
     [[["a", 5], ["a", 6]], false],
     [[[undefined, 1], ["a", 2]], false],

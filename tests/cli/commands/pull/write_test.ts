@@ -28,8 +28,8 @@ function planned(folder: string, names: readonly string[]) {
   return { plan: planPull(keys, target), options, own, stop };
 }
 
-for (const [step, lost] of [["staging", "z"], ["the proof of a deletion", "y"]] as const) {
-  Deno.test(`a failure during ${step} changes nothing, and leaves nothing`, async () => {
+for (const [step, lost] of [["staging", "z"], ["the check of a planned deletion", "y"]] as const) {
+  Deno.test(`a pull that fails before its renames (during ${step}) leaves the folder unchanged`, async () => {
     using folder = folderOf({ "a": "old", "old": "old", "y/old": "old", "z/b": "old" });
     const { plan, options } = planned(folder.path, ["a", "new/c", "z/b"]);
     Deno.removeSync(`${folder.path}/${lost}`, { recursive: true });
@@ -39,7 +39,7 @@ for (const [step, lost] of [["staging", "z"], ["the proof of a deletion", "y"]] 
   });
 }
 
-Deno.test("a signal ends the staging", async () => {
+Deno.test("aborting writePlan during staging leaves the folder unchanged", async () => {
   using folder = folderOf({ a: "old", b: "old" });
   const { plan, options, stop } = planned(folder.path, ["a", "b"]);
   const writing = writePlan(plan, options);
@@ -48,7 +48,7 @@ Deno.test("a signal ends the staging", async () => {
   assertEquals(filesIn(folder.path), { a: "old", b: "old" });
 });
 
-Deno.test("a reload is recorded before the first rename, and no signal ends the renames", async () => {
+Deno.test("writePlan marks the reload as pending before the first rename, and finishes renaming despite an abort", async () => {
   using folder = folderOf({ a: "old", b: "old" });
   for (const name of ["a", "b"]) Deno.chmodSync(`${folder.path}/${name}`, 0o640);
   const { plan, options, own, stop } = planned(folder.path, ["a", "b"]);
@@ -64,7 +64,7 @@ Deno.test("a reload is recorded before the first rename, and no signal ends the 
   assertEquals([modes, filesIn(folder.path)], [[mode, mode], { a: "new", b: "new" }]);
 });
 
-Deno.test("a pull removes the staged files of a killed one, but not those of another prefix", () =>
+Deno.test("pull removes temporary files left by a killed pull, but not those of another prefix", () =>
   withNode(async ({ command, kv }) => {
     using folder = folderOf({ "sub/a": "1" });
     for (const prefix of ["p/", "other/"]) {
@@ -78,7 +78,7 @@ Deno.test("a pull removes the staged files of a killed one, but not those of ano
     assertEquals(Object.values(filesIn(folder.path)).sort(), ["1", "other/"]);
   }));
 
-Deno.test("a failed rename is named, the other renames go on, and nothing is deleted", async () => {
+Deno.test("writePlan reports a failed rename, still does the other renames, and deletes nothing", async () => {
   using folder = folderOf({ old: "old" });
   const { plan, options, own } = planned(folder.path, ["a", "m", "z"]);
   Deno.mkdirSync(`${folder.path}/m`);
@@ -92,7 +92,7 @@ Deno.test("a failed rename is named, the other renames go on, and nothing is del
   assertEquals(filesIn(folder.path), { a: "new", z: "new", old: "old" });
 });
 
-Deno.test("two pulls may mark the same reload, and delete the same file", async () => {
+Deno.test("two pulls of one folder can both mark a pending reload and delete the same file without an error", async () => {
   using folder = folderOf({ old: "old" });
   const pulls = [planned(folder.path, ["a"]), planned(folder.path, ["a"])];
   await Promise.all(pulls.map(({ own }) => own.markReload()));
@@ -100,7 +100,7 @@ Deno.test("two pulls may mark the same reload, and delete the same file", async 
 });
 
 Deno.test(
-  "a staged secret is never more readable than its target",
+  "the temporary file for a private target is never accessible to group or others",
   unlessWindows("modes"),
   async () => {
     using folder = folderOf({ "private/key": "old" });

@@ -28,7 +28,7 @@ function start(args: readonly string[], given: Given = {}) {
   return { surroundings, code: run(surroundings) };
 }
 
-Deno.test("a node by itself serves until it is told to stop", async () => {
+Deno.test("a single node serves requests until it is interrupted or terminated, then exits 0", async () => {
   for (const reason of ["interrupt", "terminate"] as const) {
     const { surroundings, code } = start([]);
     const url = await shown(surroundings, /started on (http:\S+) as process /);
@@ -46,7 +46,7 @@ Deno.test("a node by itself serves until it is told to stop", async () => {
 });
 
 Deno.test(
-  "[system] a node's lines have their time, but where the journal notes it",
+  "[system] log lines omit their timestamp only if stdout is the systemd journal",
   needs("bash"),
   async () => {
     const { surroundings, code } = start([], { keepsTime: true });
@@ -65,7 +65,7 @@ Deno.test(
   },
 );
 
-Deno.test("a node gives up the right to run programs, whatever it was started with", async () => {
+Deno.test("serve drops its run and ffi permissions, even if it was started with all permissions", async () => {
   const { surroundings, code } = start([]);
   await shown(surroundings, /started on/);
   surroundings.stop("terminate");
@@ -84,7 +84,7 @@ Deno.test("a node gives up the right to run programs, whatever it was started wi
   assertEquals(stdout, "sys,net,read,write\nnet,read,write\n");
 });
 
-Deno.test("a supervised node leaves Ctrl-C alone and stops when its input ends", async () => {
+Deno.test("serve --supervised ignores Ctrl-C and stops when stdin closes", async () => {
   let close = () => {};
   const { surroundings, code } = start(["--supervised", "--json"], {
     stdinStream: new ReadableStream({ start: (stream) => void (close = () => stream.close()) }),
@@ -101,7 +101,7 @@ Deno.test("a supervised node leaves Ctrl-C alone and stops when its input ends",
   }
 });
 
-Deno.test("a configuration that makes no sense is wrong usage", async () => {
+Deno.test("serve exits 2 on an invalid setting and names the flag, variable or file that it came from", async () => {
   const { code, stderr } = await raftkv([...ALONE, "--heartbeat-ms", "soon"]);
   assertEquals(code, 2);
   assertMatch(
@@ -116,7 +116,7 @@ Deno.test("a configuration that makes no sense is wrong usage", async () => {
   assertEquals((await raftkv([...ALONE, "--config", "nowhere"])).code, 2);
 });
 
-Deno.test("an endpoint that is one of the node's own paths is told from a prefix of a proxy", async () => {
+Deno.test("an endpoint URL that ends in an API path gets a clear error, but a reverse proxy's path prefix works", async () => {
   const { surroundings, code } = start([]);
   const url = await shown(surroundings, /started on (http:\S+) as process /);
   await using proxy = Deno.serve(
@@ -140,7 +140,7 @@ Deno.test("an endpoint that is one of the node's own paths is told from a prefix
   await code;
 });
 
-Deno.test("an id that is not that of the directory is wrong usage, and the way out is to drop it", async () => {
+Deno.test("serve exits 2 and advises omitting --id if it differs from the data directory's node id", async () => {
   const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
   const serve = ["serve", "--data", directory, "--listen", "127.0.0.1:0", "--id"];
   const surroundings = new FakeSurroundings([...serve, "n7"]);
@@ -154,7 +154,7 @@ Deno.test("an id that is not that of the directory is wrong usage, and the way o
   assertMatch(ran.stderr, /^error: Cannot start as n2: .* belongs to n7; leave out --id /);
 });
 
-Deno.test("a port that is taken is one clear line and exit code 1", async () => {
+Deno.test("serve prints one error line and exits 1 if the port is in use", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   const args = ["serve", "--data", ":memory:", "--listen", `127.0.0.1:${port}`];
@@ -186,7 +186,7 @@ async function damagedAt(directory: string, text: string | number): Promise<void
   await Deno.writeFile(path, bytes);
 }
 
-Deno.test("what a node cannot make up for ends it with a code of its own, and changes nothing", async () => {
+Deno.test("a single node with unrecoverable log damage exits 5 or 7 and leaves the damage for inspection", async () => {
   const cases = [
     {
       at: 20,
@@ -212,7 +212,7 @@ Deno.test("what a node cannot make up for ends it with a code of its own, and ch
   }
 });
 
-Deno.test("told to stay, a node that a restart would not help waits to be stopped", async () => {
+Deno.test("with --stay, a node waits to be stopped after an error that a restart would not fix", async () => {
   const directory = await Deno.makeTempDir();
   await damagedAt(directory, 20);
   const damaged = ["serve", "--data", directory, "--listen", "127.0.0.1:0"];
@@ -236,13 +236,13 @@ Deno.test("told to stay, a node that a restart would not help waits to be stoppe
   await Deno.remove(directory, { recursive: true });
 });
 
-Deno.test("told to stay, a node that a restart may help ends", async () => {
+Deno.test("with --stay, a node still exits after an error that a restart may fix, such as a port in use", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const args = ["serve", "--data", ":memory:", "--listen", `127.0.0.1:${listener.addr.port}`];
   assertEquals((await raftkv([...args, "--stay"])).code, 1);
 });
 
-Deno.test("a paused node leaves its directory alone, and waits to be stopped", async () => {
+Deno.test("with --pause on, serve does not touch its data directory and waits to be stopped", async () => {
   using directory = new TemporaryDirectory();
   const args = ["serve", "--data", directory.path, "--listen", "127.0.0.1:0"];
   const cases = [[[], "on"], [["--pause", "on"], "off"]] as const;
@@ -259,7 +259,7 @@ Deno.test("a paused node leaves its directory alone, and waits to be stopped", a
   assertMatch(wrong.stderr, /RAFTKV_PAUSE: Expected on or off: "soon"/);
 });
 
-Deno.test("a damaged member of a cluster serves, and says what it waits for", async () => {
+Deno.test("a cluster member with a damaged log entry starts, and logs that it votes but cannot lead", async () => {
   const directory = await Deno.makeTempDir();
   await damagedAt(directory, "entry 3 of");
   using ports = new Ports();
@@ -275,7 +275,7 @@ Deno.test("a damaged member of a cluster serves, and says what it waits for", as
   await Deno.remove(directory, { recursive: true });
 });
 
-Deno.test("a configuration is read by its byte-order mark, and a wrong one refused with its line", async () => {
+Deno.test("--config decodes a file by its byte-order mark, and reports invalid UTF-8 or JSON with the line number", async () => {
   const refusalOf = async (config: Uint8Array<ArrayBuffer>) => {
     const { code, stderr } = await raftkv(["serve", "--config", "c.json"], {
       files: { "c.json": config },

@@ -23,7 +23,7 @@ function surroundingsOf(flags: readonly string[], sink: object, env = {}): FakeS
   return surroundings;
 }
 
-Deno.test("the journal gets the priority of each line, also of JSON and of the last error", async () => {
+Deno.test("under journald, log lines have a priority prefix, including JSON lines and the fatal error", async () => {
   const journal = { takesPriorities: true };
   for (const format of [[], ["--json"]]) {
     const node = surroundingsOf(format, journal, {
@@ -41,7 +41,7 @@ Deno.test("the journal gets the priority of each line, also of JSON and of the l
   }
 });
 
-Deno.test("a node that stops or fails exits although nobody reads its log", async () => {
+Deno.test("serve exits on stop or failure even if writes to its log block", async () => {
   const codes = [[], ["--heal", "yes"]].map(async (flags) => {
     const writing = Promise.withResolvers<void>();
     const node = surroundingsOf(flags, {
@@ -59,7 +59,7 @@ Deno.test("a node that stops or fails exits although nobody reads its log", asyn
   assertEquals(await Promise.all(codes), [0, 2]);
 });
 
-Deno.test("an error at the start names the setting and its value", async () => {
+Deno.test("a startup error names the setting and its value", async () => {
   using directory = new TemporaryDirectory();
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const file = directory.write("file", "");
@@ -82,7 +82,7 @@ Deno.test("an error at the start names the setting and its value", async () => {
   }
 });
 
-Deno.test("an error quotes a field of the file as it is, and never a secret", async () => {
+Deno.test("a config file error quotes the field as written, but never the value of a secret", async () => {
   const errorOf = async (fields: object) => {
     const files = { "c.json": JSON.stringify(fields) };
     return (await raftkv(["serve", "--config", "c.json"], { env: ALONE, files })).stderr;
@@ -92,7 +92,7 @@ Deno.test("an error quotes a field of the file as it is, and never a secret", as
   assertNotMatch(await errorOf({ secret: "hunter2" }), /hunter2/);
 });
 
-Deno.test("a share of memory is bytes, or a fraction of the machine within the node's own limit", () => {
+Deno.test("memoryShareOf accepts bytes or a fraction of machine memory, capped at the node's own limit", () => {
   const shareOf = (flag?: string, variable?: string, limitBytes = 3_000) => {
     const invocation = { flags: { get: () => flag }, context: { env: () => variable } };
     return memoryShareOf(invocation as unknown as Invocation<never, string>, {

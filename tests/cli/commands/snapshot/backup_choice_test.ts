@@ -25,7 +25,7 @@ async function save(
   return path;
 }
 
-Deno.test("list --latest and rollback skip and report damaged backups, and fail without a sound one", () =>
+Deno.test("snapshot list --latest and rollback skip and report damaged backups, and exit 5 if all are damaged", () =>
   withNode(async (node) => {
     using folder = new TemporaryDirectory();
     const paths: string[] = [];
@@ -48,7 +48,7 @@ Deno.test("list --latest and rollback skip and report damaged backups, and fail 
     for (const line of [list, rollback]) assertEquals((await node.command(line)).code, 5);
   }));
 
-Deno.test("list --latest and rollback take a later store's backup only by its name", () =>
+Deno.test("snapshot list --latest and rollback use a newer backup of a different store only with --store", () =>
   withNode(async (node) => {
     using folder = new TemporaryDirectory();
     const other = await save(node, { folder, day: 3, store: OTHER });
@@ -71,7 +71,7 @@ Deno.test("list --latest and rollback take a later store's backup only by its na
     assertEquals((await node.kv.get("k"))?.value, 3);
   }));
 
-Deno.test("a rollback reaches back into the store before the running one", () =>
+Deno.test("rollback --from can use a backup of the store that preceded the current store", () =>
   withNode(async (node) => {
     using folder = new TemporaryDirectory();
     const earlier = await save(node, { folder, day: 1, store: OTHER });

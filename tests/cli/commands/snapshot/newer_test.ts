@@ -64,7 +64,7 @@ const NEWER = [{
 }];
 
 for (const { what, create, words, unchecked } of NEWER) {
-  Deno.test(`a backup with a newer ${what} is saved with a note, and is not restored`, async () => {
+  Deno.test(`a backup with a newer ${what} format is saved with a note, but inspect and restore reject it`, async () => {
     using folder = new TemporaryDirectory();
     const file = `${folder.path}/backup`;
     const backup = await create();
@@ -92,7 +92,7 @@ for (const { what, create, words, unchecked } of NEWER) {
     assertEquals([...Deno.readDirSync(folder.path)].length, 1);
   });
 
-  Deno.test(`a backup with a newer ${what} is damaged by any changed or missing byte`, async () => {
+  Deno.test(`checkBackup detects any changed or missing byte in a backup with a newer ${what} format`, async () => {
     const backup = await create();
     const verdictOf = (bytes: Uint8Array) => {
       const pieces = ReadableStream.from([
@@ -116,7 +116,7 @@ for (const { what, create, words, unchecked } of NEWER) {
   });
 }
 
-Deno.test("a state that does not load is refused unless it is newer, though the checksum is right", async () => {
+Deno.test("snapshot save rejects a backup with a valid checksum whose state does not load and is not a newer format", async () => {
   for (const state of [STATE.slice(0, -1), STATE.with(VERSION_OFFSET, 0)]) {
     const { code, stderr } = await save(await backupOf(state), "-");
     assertMatch(`${code} ${stderr}`, /^5 .* would not load/);

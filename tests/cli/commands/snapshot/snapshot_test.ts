@@ -52,7 +52,7 @@ Deno.test("save and inspect print the SHA-256 of the whole file", () =>
   ));
 
 Deno.test(
-  "a backup restored for three members is a cluster in which everything is there",
+  "restoring a backup on three members yields a new cluster with all the data",
   heavy,
   async () => {
     await using site = new InProcessCluster({ security: "none" });
@@ -88,7 +88,7 @@ Deno.test(
 );
 
 Deno.test(
-  "inspect tells what is in a backup, and refuses one that is not whole",
+  "inspect reports a backup's contents, and inspect and restore reject a truncated or corrupt file",
   heavy,
   () =>
     withFolder(async (folder) => {
@@ -128,7 +128,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a backup is for its owner alone, and nothing else is left beside it", () =>
+Deno.test("snapshot save creates the file with mode 0600 and leaves no temporary file", () =>
   withFolder(async (folder) => {
     const { file } = await saved(folder);
     const { mode } = await Deno.stat(file);
@@ -136,7 +136,7 @@ Deno.test("a backup is for its owner alone, and nothing else is left beside it",
     assertEquals([...Deno.readDirSync(folder)].map(({ name }) => name), ["backup"]);
   }));
 
-Deno.test("a backup that breaks off is not kept, and the file of yesterday stays", () =>
+Deno.test("snapshot save discards a truncated download and keeps the existing backup file", () =>
   withFolder(async (folder) => {
     const file = `${folder}/backup`;
     const whole = await Deno.readFile((await saved(folder)).file);
@@ -164,7 +164,7 @@ Deno.test("a backup that breaks off is not kept, and the file of yesterday stays
     assertMatch(nobody.stderr, /^error: No node sent a backup: Gave up/m);
   }));
 
-Deno.test("restore refuses a directory in which anything is", () =>
+Deno.test("snapshot restore rejects a non-empty data directory", () =>
   withFolder(async (folder) => {
     const { file } = await saved(folder);
     const data = `${folder}/n1`;
@@ -186,7 +186,7 @@ Deno.test("restore refuses a directory in which anything is", () =>
     assert(JSON.parse(stdout).clusterId !== (await readIdentity(data))?.clusterId);
   }));
 
-Deno.test("--bump-revision starts another cluster, above the revisions of an earlier restore", () =>
+Deno.test("restore --bump-revision yields a new cluster id and a higher revision than a default restore", () =>
   withFolder(async (folder) => {
     const { file } = await saved(folder);
     const restore = (name: string, ...flags: string[]) =>
@@ -203,7 +203,7 @@ Deno.test("--bump-revision starts another cluster, above the revisions of an ear
     }
   }));
 
-Deno.test("restore needs to know where, who and with whom", async () => {
+Deno.test("snapshot restore requires --data, --id and a valid --cluster that includes that id", async () => {
   const lines = [
     ["restore", "f", "--id", "n1", "--cluster", "n1=http://a:1"],
     ["restore", "f", "--data", "d", "--cluster", "n1=http://a:1"],
@@ -214,7 +214,7 @@ Deno.test("restore needs to know where, who and with whom", async () => {
   for (const line of lines) assertEquals((await raftkv(["snapshot", ...line])).code, 2, `${line}`);
 });
 
-Deno.test("each node that is asked writes a snapshot now, though none is due", async () => {
+Deno.test("snapshot take makes a node write a snapshot immediately, and reports unreachable nodes", async () => {
   await using site = new InProcessCluster({ security: "none" });
   const node = await site.start();
   const both = ["--node", node.url, "--node", site.url("vacant"), "--timeout", "5s"];
@@ -226,7 +226,7 @@ Deno.test("each node that is asked writes a snapshot now, though none is due", a
 });
 
 Deno.test(
-  "asked for a snapshot again, each node frees the log that the last one covers",
+  "a second snapshot take makes each node delete the log segment that the earlier snapshot covers",
   heavy,
   async () => {
     await using site = new InProcessCluster({ security: "none" });

@@ -27,15 +27,22 @@ function folderWith(...backups: readonly string[]): TemporaryDirectory {
 }
 
 const LAST_LINES: readonly (readonly [string, readonly string[], number])[] = [
-  ["a store that began empty, and has passed the lost one", [`9-c1-${A}`, `20-c1-${B}`], 0],
-  ["the same after a store without an id", ["9-c1", `1-c1-${B}`, `20-c1-${B}`], 0],
-  ["an upgrade", ["9-c1", `9-c1-${A}`], 1],
-  ["a restore", [`9-c1-${A}`, `1000000009-c2-${B}`], 1],
+  ["a lost store and an empty-started successor with a higher revision", [
+    `9-c1-${A}`,
+    `20-c1-${B}`,
+  ], 0],
+  [
+    "a lost store without an id and an empty-started successor",
+    ["9-c1", `1-c1-${B}`, `20-c1-${B}`],
+    0,
+  ],
+  ["backups from before and after an upgrade that added the store id", ["9-c1", `9-c1-${A}`], 1],
+  ["backups from before and after a restore", [`9-c1-${A}`, `1000000009-c2-${B}`], 1],
   ["a store that was empty, and its successor", [`1-c1-${A}`, `5-c1-${B}`], 1],
 ];
 
 for (const [name, backups, last] of LAST_LINES) {
-  Deno.test(`the list ends with the backup to restore: ${name}`, async () => {
+  Deno.test(`snapshot list puts the best backup to restore last, given ${name}`, async () => {
     using folder = folderWith(...backups);
     const { stdout, stderr } = await raftkv(["snapshot", "list", folder.path]);
     assertEquals(stdout.trimEnd().split(sep).at(-1), nameOf(last + 1, backups[last]!));
@@ -46,7 +53,7 @@ for (const [name, backups, last] of LAST_LINES) {
   });
 }
 
-Deno.test("--store lists one store, and names the others if it is unknown", async () => {
+Deno.test("snapshot list --store shows one store's backups, and names the known stores for an unknown id", async () => {
   using folder = folderWith("3-c1", `9-c1-${A}`);
   const list = (store: string) =>
     raftkv(["snapshot", "list", folder.path, "--store", store, "--json"]);
@@ -56,7 +63,7 @@ Deno.test("--store lists one store, and names the others if it is unknown", asyn
   assertStringIncludes(stdout + stderr, `unknown-c1, ${A}`);
 });
 
-Deno.test("remove deletes one store's backups, if the user agrees and a later one stays", async () => {
+Deno.test("snapshot remove deletes a store's backups only if confirmed, and needs --force unless a later backup remains", async () => {
   using folder = folderWith(`8-c1-${A}`, `9-c1-${A}`, `2-c1-${B}`);
   const remove = async (...args: string[]) => {
     const { code } = await raftkv(["snapshot", "remove", folder.path, ...args]);
@@ -69,7 +76,7 @@ Deno.test("remove deletes one store's backups, if the user agrees and a later on
   assertEquals(await remove("--store", B, "--yes", "--force"), [0, []]);
 });
 
-Deno.test("a rollback takes the backups of its own store, then those of the one before", () =>
+Deno.test("rollback --from prefers backups of the current store, and falls back to those of the previous store", () =>
   withNode(async ({ kv, command }) => {
     using folder = new TemporaryDirectory();
     const { clusterId, storeId } = await until("the id", async () => {
@@ -100,7 +107,7 @@ Deno.test("a rollback takes the backups of its own store, then those of the one 
     assertEquals((await command(`${line} --store ${A}`)).stderr.includes("passed over"), false);
   }));
 
-Deno.test("the remedies of an empty store beside backups restore the data and end the findings", async () => {
+Deno.test("health's advice for an empty store with older backups restores the data and clears the warnings", async () => {
   await using site = new InProcessCluster();
   const flags = { "backup-dir": site.path("backups"), "backup-interval-ms": "1000" };
   const start = async (data: string) => {
@@ -143,7 +150,7 @@ Deno.test("the remedies of an empty store beside backups restore the data and en
 });
 
 Deno.test(
-  "a node without a majority gives a stale backup to a valid token, and marks it",
+  "snapshot save --stale gets a backup marked as stale from a node without a quorum, given a valid token",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls());

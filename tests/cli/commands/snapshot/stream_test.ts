@@ -7,7 +7,7 @@ import { needs } from "../../../support/needs.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
 
-Deno.test("a backup streams out and in, and a restore says what is lost", () =>
+Deno.test("a backup can be saved to stdout and restored from stdin, and restore warns of what is lost", () =>
   withNode(async ({ kv, command }) => {
     using folder = new TemporaryDirectory();
     await kv.auth.createToken("shop", { roles: [] });
@@ -31,7 +31,7 @@ Deno.test("a backup streams out and in, and a restore says what is lost", () =>
     assertStringIncludes(stderr, "tokens revoked since are valid again");
   }));
 
-Deno.test("a backup whose reader exits has failed, and none goes to a terminal", () =>
+Deno.test("snapshot save - fails if stdout is closed early, and refuses to write to a terminal", () =>
   withNode(async ({ command }) => {
     const cut = await command("snapshot save -", { stdoutBytesMax: 10 });
     assertEquals(cut.code, 1);
@@ -41,7 +41,7 @@ Deno.test("a backup whose reader exits has failed, and none goes to a terminal",
   }));
 
 Deno.test(
-  "[system] a pipe and a link stay what they are",
+  "[system] snapshot save writes through a FIFO or symlink without replacing it",
   needs("mkfifo"),
   () =>
     withNode(async ({ command }) => {
@@ -61,7 +61,7 @@ Deno.test(
     }),
 );
 
-Deno.test("the list of a directory ends with the latest data, whatever the clocks said", async () => {
+Deno.test("snapshot list puts the highest revision last, regardless of timestamps", async () => {
   using folder = new TemporaryDirectory();
   assertEquals((await raftkv(["snapshot", "list", folder.path])).code, 4);
   const latest = folder.write("raftkv-20300101T000000Z-900-ab.backup", "");

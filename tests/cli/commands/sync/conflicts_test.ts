@@ -10,13 +10,13 @@ import { answering, contentsOf, folderOf, manyFiles } from "./sources.ts";
 import { heavy } from "../../../support/heavy.ts";
 
 const WRITES: Readonly<Record<string, (kv: Kv) => Promise<unknown>>> = {
-  "changes a key that was equal": (kv) => kv.put("shop/k0", "theirs"),
-  "deletes a key that was equal": (kv) => kv.delete("shop/k0"),
+  "changes a key that already matched the source": (kv) => kv.put("shop/k0", "theirs"),
+  "deletes a key that already matched the source": (kv) => kv.delete("shop/k0"),
   "adds a key that --delete would delete": (kv) => kv.put("shop/new", "theirs"),
 };
 
 for (const [what, write] of Object.entries(WRITES)) {
-  Deno.test(`a sync fails if somebody ${what}, and advises no rollback`, () =>
+  Deno.test(`sync fails without suggesting a rollback if another client ${what}`, () =>
     withNode(async ({ kv, command }) => {
       for (const [count, says] of [[3, /Nothing was changed/], [200, /199 of 199/]] as const) {
         using folder = folderOf(manyFiles(count));
@@ -31,7 +31,7 @@ for (const [what, write] of Object.entries(WRITES)) {
     }));
 }
 
-Deno.test("a prefix that is too large to compare is still guarded", () =>
+Deno.test("sync detects a concurrent change even if the prefix is too large to compare in one transaction", () =>
   withNode(async ({ kv, command }) => {
     for (let at = 0; at < 17; at++) {
       const keys = Array.from({ length: 128 }, (_, n) => `shop/extra/${at}/${n}`);
@@ -45,7 +45,7 @@ Deno.test("a prefix that is too large to compare is still guarded", () =>
     assertEquals([(await command(line)).code, (await kv.get("shop/k0"))?.value], [0, "v"]);
   }));
 
-Deno.test("writes to keys that a sync leaves alone are no conflict, and are named", () =>
+Deno.test("concurrent writes to keys that sync does not manage cause no conflict, and are reported", () =>
   withNode(async ({ kv, command }) => {
     for (const count of [3, 200]) {
       using folder = folderOf({ ...manyFiles(count), ".env": "" });
@@ -65,7 +65,7 @@ Deno.test("writes to keys that a sync leaves alone are no conflict, and are name
   }));
 
 Deno.test(
-  "two jobs of one commit both succeed, and the later offers no undo",
+  "two concurrent syncs of the same source both succeed, and the later one prints no undo command",
   heavy,
   () =>
     withNode(async ({ kv, command }) => {
@@ -100,7 +100,7 @@ Deno.test("a large sync deletes only after every put has succeeded", () =>
     assertEquals([await countAt(last - 1), await countAt(last)], [201, 200]);
   }));
 
-Deno.test("a large sync ends soon after a conflict", () =>
+Deno.test("a large sync stops sending batches soon after a conflict", () =>
   withNode(async ({ kv, command }) => {
     const files = { "all.json": JSON.stringify(manyFiles(1_500)) };
     const person = answering("yes", () => kv.put("shop/k0", "theirs"));
@@ -108,7 +108,7 @@ Deno.test("a large sync ends soon after a conflict", () =>
     assertMatch(stderr, /1023 of 1500/);
   }));
 
-Deno.test("the undo of a large sync warns of what others wrote between its transactions", () =>
+Deno.test("undoWarning lists keys that other clients wrote between the transactions of a large sync", () =>
   withNode(async ({ kv }) => {
     const entries = Object.keys(manyFiles(200)).sort().map((key) => ({ key, raw: rawJson("1") }));
     const source = { prefix: "", entries, emptyFolders: [], warnings: [], leavesOut: () => false };

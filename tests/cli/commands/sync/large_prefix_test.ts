@@ -38,13 +38,13 @@ Deno.test("a sync lists a large prefix once if nobody else writes it", () =>
     assertEquals(await listingsOfSync(client, diff), 1);
   }));
 
-Deno.test("a sync lists a large prefix again if no node can compare its revisions", () =>
+Deno.test("sync lists a large prefix again if the diff request fails with compacted", () =>
   withNode(async ({ kv }) => {
     const error = new KvError("", { code: "compacted", retryable: false, outcome: "not_applied" });
     assertEquals(await listingsOfSync(kv as Client, () => Promise.reject(error)), 3);
   }));
 
-Deno.test("a sync notices a key that enters a large prefix just before its write", () =>
+Deno.test("sync fails if a key is added to a large prefix just before its write", () =>
   withNode(async ({ kv }) => {
     const client = kv as Client;
     const diff: Client["diff"] = (options) => client.diff(options).finally(() => kv.put("p/b", 1));

@@ -8,7 +8,7 @@ import { heavy } from "../../../support/heavy.ts";
 
 const SMALL_STORE = { "quota-bytes": "4MiB" };
 
-Deno.test("--max-delete refuses a plan that deletes more, also in a dry run", () =>
+Deno.test("sync rejects a plan with more deletions than --max-delete, even in a dry run", () =>
   withNode(async ({ kv, command }) => {
     for (const key of ["shop/a", "shop/b"]) await kv.put(key, 1);
     await kv.put("shop/leased", 1, { ttl: 600 });
@@ -28,7 +28,7 @@ Deno.test("--max-delete refuses a plan that deletes more, also in a dry run", ()
   }));
 
 Deno.test(
-  "a plan that grows the store beyond its quota writes nothing",
+  "sync writes nothing if the plan would exceed the store's quota",
   heavy,
   () =>
     withNode(async ({ kv, command }) => {
@@ -44,7 +44,7 @@ Deno.test(
     }, SMALL_STORE),
 );
 
-Deno.test("if the quota has no room for old and new keys, the plan says that it deletes first", () =>
+Deno.test("sync deletes first, and says so, if old and new keys together would exceed the quota", () =>
   withNode(async ({ kv, command }) => {
     const value = "x".repeat(400_000);
     for (let at = 0; at < 7; at++) await kv.put(`shop/old${at}`, value);
@@ -54,7 +54,7 @@ Deno.test("if the quota has no room for old and new keys, the plan says that it 
     assertEquals([code, await kv.count({ prefix: "shop/k" }), await kv.count()], [0, 7, 7]);
   }, SMALL_STORE));
 
-Deno.test("the undo says how long it lasts, and truly whether it is atomic", () =>
+Deno.test("sync correctly reports whether its undo is atomic, and how long the undo stays available", () =>
   withNode(async ({ kv, command }) => {
     for (const [size, isAtomic] of [[90_000, true], [110_000, false]] as const) {
       for (const key of ["shop/k0", "shop/k1"]) await kv.put(key, "x".repeat(size));
@@ -73,7 +73,7 @@ Deno.test("the undo says how long it lasts, and truly whether it is atomic", () 
     }
   }));
 
-Deno.test("a store that would stay full loses no keys to a sync that cannot put", () =>
+Deno.test("sync deletes no keys if the store would still be too full for its puts", () =>
   withNode(async ({ kv, command }) => {
     await kv.put("shop/old", "x".repeat(100_000));
     const value = "x".repeat(1_040_000);

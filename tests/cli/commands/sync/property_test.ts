@@ -197,7 +197,7 @@ async function endsOf(seed: number): Promise<string[]> {
 }
 
 Deno.test(
-  "a sync that succeeds in a race has made the prefix equal to its source",
+  "a sync that succeeds despite concurrent writers has made the prefix equal to its source",
   heavy,
   async () => {
     assert((await endsOf(1)).includes("ok"));
@@ -205,7 +205,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] that holds for many seeds, in which syncs end in every way",
+  "[system] across many seeds with conflicts and interrupts, every successful sync made the prefix equal to its source",
   needs(BEFORE_RELEASE),
   async (t) => {
     const ends: string[] = [];

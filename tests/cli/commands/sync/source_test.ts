@@ -5,7 +5,7 @@ import { withNode } from "../../in_process_node.ts";
 import { contentsOf, folderOf } from "./sources.ts";
 import { IS_WINDOWS } from "../../../support/windows.ts";
 
-Deno.test("hidden files that exist are named, and their keys are not deleted", () =>
+Deno.test("sync reports skipped hidden files and does not delete their keys", () =>
   withNode(async ({ kv, command }) => {
     const kept = ["web/.htpasswd", "web/.well-known/a", "web/db/.env"];
     for (const key of [...kept, "web/.gone", "web/.htpasswd2"]) await kv.put(key, "old");
@@ -44,7 +44,7 @@ Deno.test("--exclude keeps names from being read, written and deleted", () =>
     assertEquals(items.map(({ key }) => key), ["e/A", "e/MAIL_PASSWORD"]);
   }));
 
-Deno.test("each likely mistake gets a warning, and a usual source gets none", () =>
+Deno.test("sync warns of likely mistakes in its source or prefix, and not for an ordinary source", () =>
   withNode(async ({ kv, command }) => {
     await kv.put("shop/shared/db.conf", "pg");
     using folder = folderOf({

@@ -5,7 +5,7 @@ import { answering, contentsOf, type Files, folderOf, manyFiles, revisionOf } fr
 import { heavy } from "../../../support/heavy.ts";
 import { unlessWindows } from "../../../support/windows.ts";
 
-Deno.test("each file of a folder is a key, and a second run writes nothing", () =>
+Deno.test("sync stores each file of a folder as a key, and a second run writes nothing", () =>
   withNode(async ({ kv, command }) => {
     using folder = folderOf({
       "app.json": '\ufeff{ "id": 12345678901234567890,\r\n "a b": [1.0, "\\u00e9 "] }\r\n',
@@ -38,7 +38,7 @@ Deno.test("each file of a folder is a key, and a second run writes nothing", () 
     assertEquals([(await command(`${line} --check`)).code, await revisionOf(kv)], [0, before + 1]);
   }));
 
-Deno.test("the plan has values only on request, and the last line undoes the run", () =>
+Deno.test("sync shows values in its plan only with --show-values, and its printed undo command reverts the run", () =>
   withNode(async ({ kv, command }) => {
     for (const key of ["shop/A", "shop/OLD", "shop/SAME", "shop0"]) await kv.put(key, "old");
     const before = await contentsOf(kv);
@@ -81,7 +81,7 @@ Deno.test("sync leaves locks and leased keys alone", () =>
     assertEquals((await command("sync - raftkv/ --check", { stdin: "in=new" })).code, 1);
   }));
 
-Deno.test("a wrong source or prefix changes nothing", (t) =>
+Deno.test("sync fails and changes nothing for an invalid source or prefix", (t) =>
   withNode(async ({ kv, command }) => {
     await kv.put("shop/a", 1);
     const before = await revisionOf(kv);
@@ -109,7 +109,9 @@ Deno.test("a wrong source or prefix changes nothing", (t) =>
       "none": "nothing",
     };
     await t.step({
-      ...unlessWindows("links").step("a wrong link"),
+      ...unlessWindows("links").step(
+        "with a symlink that escapes the folder, points to a hidden file, loops or dangles",
+      ),
       fn: async () => {
         for (const [target, says] of Object.entries(links)) {
           Deno.symlinkSync(target, `${folder.path}/in/link`);
@@ -126,7 +128,7 @@ Deno.test("a wrong source or prefix changes nothing", (t) =>
   }));
 
 Deno.test(
-  "links within the folder are followed, as in a volume of Kubernetes",
+  "sync follows symlinks within the folder, as in a Kubernetes volume",
   unlessWindows("links"),
   () =>
     withNode(async ({ kv, command }) => {
@@ -139,7 +141,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a plan is atomic exactly while it fits one transaction",
+  "sync is atomic if and only if its plan fits into one transaction",
   heavy,
   () =>
     withNode(async ({ kv, command }) => {
@@ -164,7 +166,7 @@ Deno.test(
     }),
 );
 
-Deno.test("a key that changes while a person reads the plan is never overwritten", () =>
+Deno.test("sync never overwrites a key that changes while the confirmation prompt is open", () =>
   withNode(async ({ kv, command }) => {
     for (
       const [count, left, says] of [[3, 1, /Nothing was changed/], [
@@ -187,7 +189,7 @@ Deno.test("a key that changes while a person reads the plan is never overwritten
     }
   }));
 
-Deno.test("the undo leaves what others wrote while a person read the plan", () =>
+Deno.test("sync's undo keeps keys that other clients wrote while the confirmation prompt was open", () =>
   withNode(async ({ kv, command }) => {
     for (const count of [1, 200]) {
       using folder = folderOf(manyFiles(count));
@@ -198,7 +200,7 @@ Deno.test("the undo leaves what others wrote while a person read the plan", () =
     }
   }));
 
-Deno.test("a token for the prefix is enough, and one that may only read can review", () =>
+Deno.test("sync needs write access only to its prefix, and --dry-run needs only read access", () =>
   withToken({ read: ["shop/", "mail/"], write: ["shop/", "mail/k0"] }, async ({ kv, command }) => {
     for (const count of [200, 2]) {
       using folder = folderOf(manyFiles(count));
@@ -213,7 +215,7 @@ Deno.test("a token for the prefix is enough, and one that may only read can revi
     }
   }));
 
-Deno.test("a YAML file is never taken for CSV, and no error quotes a value", () =>
+Deno.test("sync never parses a YAML file as CSV, and its errors do not quote values", () =>
   withNode(async ({ kv, command }) => {
     const files = { "a.yaml": "Good bye: Bis dann, Welt\n", ".env": "A=pa$SECRET", "b": "SECRET" };
     await command("sync a.yaml de/", { files });

@@ -94,8 +94,15 @@ const PATHS: Record<string, Case> = {
     LENIENT_FETCH,
   ),
   "a path length that suffices": ok([pathLength(1), pathLength(0), {}]),
-  "too long for the root": no([pathLength(0), {}, {}], /pathlen/, LENIENT_FETCH),
-  "too long for an intermediate CA": no([{}, pathLength(0), {}, {}], /"CN=ca1" allows fewer/),
+  "a chain longer than the root's path length limit": no(
+    [pathLength(0), {}, {}],
+    /pathlen/,
+    LENIENT_FETCH,
+  ),
+  "a chain longer than an intermediate CA's path length limit": no(
+    [{}, pathLength(0), {}, {}],
+    /"CN=ca1" allows fewer/,
+  ),
   "a root of version 1": ok([{ extensions: null }, {}]),
   "an intermediate CA of version 1": no([{}, { extensions: null }, {}], /not a CA/),
   "a peer of version 1": no([{}, V1], /version 1/, STRICTER),
@@ -138,8 +145,15 @@ const USAGES: Record<string, Case> = {
   "Netscape's type for servers": ok([{}, peer("nsCertType=server")], { openssl: "server" }),
   "an unknown extension": ok([{}, peer("1.2.3.4=ASN1:NULL")]),
   "an unknown critical extension": no([{}, peer(UNKNOWN)], /^It has a critical/),
-  "the same in an intermediate CA": no([{}, ca(UNKNOWN), {}], /"CN=ca1" has a critical/),
-  "the same in the root": no([ca(UNKNOWN), {}], /"CN=ca0" has a critical/, LENIENT_FETCH),
+  "an unknown critical extension in an intermediate CA": no(
+    [{}, ca(UNKNOWN), {}],
+    /"CN=ca1" has a critical/,
+  ),
+  "an unknown critical extension in the root": no(
+    [ca(UNKNOWN), {}],
+    /"CN=ca0" has a critical/,
+    LENIENT_FETCH,
+  ),
   "critical policies": no([{}, peer(POLICY)], /critical/, STRICTER),
   "critical policies in an intermediate CA": no([{}, ca(POLICY), {}], /critical/, STRICTER),
   "critical policies in the root": ok([ca(POLICY), {}]),
@@ -188,12 +202,16 @@ const wildcard = (name: string, host: string, rest: Partial<Case> = {}) =>
   no([{}, named(`DNS:${name}`)], WRONG_HOST, { ...CLIENT, host, ...rest });
 
 const NAMES: Record<string, Case> = {
-  "an address": ok([{}, {}], { host: "127.0.0.1" }),
-  "an address of IPv6": ok([{}, named("IP:fd00:0::1")], { host: "fd00::1" }),
+  "an IPv4 address that matches the host": ok([{}, {}], { host: "127.0.0.1" }),
+  "an IPv6 address that matches the host": ok([{}, named("IP:fd00:0::1")], { host: "fd00::1" }),
   "a name in capitals": ok([{}, named("DNS:LOCALHOST")]),
-  "another name": no([{}, named("DNS:kv.test,IP:127.0.0.1")], WRONG_HOST, CLIENT),
+  "a DNS name that does not match the host": no(
+    [{}, named("DNS:kv.test,IP:127.0.0.1")],
+    WRONG_HOST,
+    CLIENT,
+  ),
   "another address": no([{}, named("IP:127.0.0.2")], WRONG_HOST, { ...CLIENT, host: "127.0.0.1" }),
-  "an address as a name": wildcard("127.0.0.1", "127.0.0.1"),
+  "an IP address listed as a DNS name": wildcard("127.0.0.1", "127.0.0.1"),
   "a wildcard": ok([{}, named("DNS:*.kv.test")], { host: "a.kv.test" }),
   "a wildcard for two labels": wildcard("*.kv.test", "a.b.kv.test"),
   "a wildcard for no label": wildcard("*.kv.test", "kv.test"),

@@ -10,7 +10,7 @@ import { CASES } from "./cases.ts";
 import { OpenSsl } from "./openssl.ts";
 
 Deno.test(
-  "[system] the manual's commands pass sound certificates, and find refused ones",
+  "[system] the certificate check script in docs/security.md accepts valid certificates and rejects invalid ones",
   needs("openssl"),
   async () => {
     const script = readBlocks("docs/security.md").find((block) => block.includes("verify()"))!;
@@ -33,7 +33,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a node starts with the libraries for rare signatures",
+  "[system] a node serves mutual TLS with certificates signed by P-521 with SHA-256",
   needs("openssl"),
   async () => {
     using openssl = new OpenSsl();

@@ -145,7 +145,7 @@ async function checkClients(made: Made, { accepted, fetch, host = "localhost" }:
 }
 
 Deno.test(
-  "[system] every way to connect judges the matrix as openssl does, or as listed",
+  "[system] the node and all clients accept the same test certificates as openssl verify, except for listed differences",
   needs("openssl"),
   async (t) => {
     await loadSignatures();

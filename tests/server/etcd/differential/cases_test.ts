@@ -65,13 +65,15 @@ const LIMITS: Cases = {
     assert((await parts.until(pair.revision)).isFragmented);
   },
 
-  async "a write returns nearly 4 MB of ranges, and of previous values"(pair) {
+  async "a write can return nearly 4 MB of range results or previous values"(pair) {
     await fill(pair, 260, { value: "v".repeat(15_000) });
     await pair.succeed("txn", { success: [...puts(["z"]), { request_range: ALL_KEYS }] });
     await pair.succeed("deleteRange", { ...ALL_KEYS, prev_kv: true });
   },
 
-  async "each list of a transaction has up to 128 items, less those of the levels above"(pair) {
+  async "each list in a transaction is limited to 128 items, and nested transactions share that limit"(
+    pair,
+  ) {
     const compare = keys(128).map((key) => ({ key }));
     await pair.succeed("txn", { compare, success: puts(keys(128)), failure: puts(keys(128)) });
     await pair.fail("txn", { failure: puts(keys(129)) }, "too many operations");
@@ -90,7 +92,7 @@ const LIMITS: Cases = {
 };
 
 const SEMANTICS: Cases = {
-  async "a write that changes nothing takes no revision"(pair) {
+  async "a write that changes nothing does not increment the revision"(pair) {
     const before = pair.revision;
     await pair.fail("compact", { revision: "-1" }, "has been compacted");
     await pair.succeed("txn", {});
@@ -101,7 +103,9 @@ const SEMANTICS: Cases = {
     assertEquals(pair.revision, before);
   },
 
-  async "nested comparisons see the state before, and a key may be deleted twice"(pair) {
+  async "nested comparisons see the state before the transaction, and a key may be deleted twice"(
+    pair,
+  ) {
     const inner = { compare: [{ key: "k", version: "0" }], success: puts(["saw nothing"]) };
     await pair.succeed("txn", { success: [...puts(["k"]), { request_txn: inner }] });
     const deletion = { request_delete_range: { key: "k", prev_kv: true } };
@@ -146,7 +150,9 @@ const SEMANTICS: Cases = {
     await smallest.until(pair.revision);
   },
 
-  async "a lease gets an id and the shortest TTL, and its keys go when it expires"(pair) {
+  async "a lease grant assigns an ID and enforces the minimum TTL, and expiry deletes the lease's keys"(
+    pair,
+  ) {
     const [theirs, own] = await pair.both(async (client) => {
       const { ID, ...rest } = await client.call("grant", { TTL: "-1" });
       assert(BigInt(ID as string) > 0n);
@@ -255,7 +261,7 @@ const GATEWAY: Cases = {
 
 for (const transport of TRANSPORTS) {
   Deno.test(
-    `[system] limits and streams over ${transport} are those of etcd`,
+    `[system] RaftKV matches real etcd on size limits, edge cases and streaming calls over ${transport}`,
     needs(ETCD),
     async (t) => {
       await using pair = await Pair.start(transport);

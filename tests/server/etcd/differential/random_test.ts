@@ -29,7 +29,7 @@ const OUTCOMES = [
 
 for (const [index, transport] of TRANSPORTS.entries()) {
   Deno.test(
-    `[system] random calls over ${transport} get etcd's responses (seed ${seed})`,
+    `[system] random etcd API calls over ${transport} get the same responses from RaftKV and real etcd (seed ${seed})`,
     needs(ETCD, ...index === 0 ? [] : [BEFORE_RELEASE]),
     async () => {
       await using pair = await Pair.start(transport);

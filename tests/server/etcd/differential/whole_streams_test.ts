@@ -40,7 +40,7 @@ async function expire(pair: Pair, key: string): Promise<void> {
 }
 
 const CASES: Cases = {
-  async "a quiet watch gets nothing before its next event"(pair) {
+  async "an idle watch gets no response until its next event"(pair) {
     using key = await Watch.create(pair, { key: "quiet/a" });
     using range = await Watch.create(pair, { ...prefix("quiet/"), start_revision: pair.revision });
     await outliveHistory(pair);
@@ -55,7 +55,9 @@ const CASES: Cases = {
     for (let count = 0; count < 50; count++) assertEquals((await watch.next()).events?.length, 1);
   },
 
-  async "a watch resumes at or after the last change of its keys"(pair) {
+  async "a watch can resume at or after the last change of its keys despite automatic compaction"(
+    pair,
+  ) {
     await pair.succeed("txn", { success: puts(["quiet/a", "quiet/b"]) });
     const deletion = { request_delete_range: { key: "quiet/b" } };
     await pair.succeed("txn", { success: [...puts(["quiet/a"], { value: "new" }), deletion] });
@@ -68,7 +70,7 @@ const CASES: Cases = {
     assertEquals((await after.until(pair.revision)).events.length, 1);
   },
 
-  async "differs: a watch ends if an automatic compaction has taken its events"(pair) {
+  async "differs: a watch is canceled if automatic compaction has removed its events"(pair) {
     const create_request = { key: "k", start_revision: pair.revision + 1 };
     await pair.succeed("put", { key: "k" });
     await pair.succeed("deleteRange", { key: "k" });
@@ -83,7 +85,7 @@ const CASES: Cases = {
 };
 
 const GRPC_CASES: Cases = {
-  async "each progress request is answered, from the creation of a watch on"(pair) {
+  async "every progress request gets a response, starting right after the watch is created"(pair) {
     using watch = await Watch.create(pair, { key: "quiet" });
     for (let count = 0; count < 4; count++) {
       assertEquals((await watch.ask({ progress_request: {} })).watch_id, "-1");
@@ -91,7 +93,9 @@ const GRPC_CASES: Cases = {
     }
   },
 
-  async "a requested compaction ends a quiet watch that resumes, and its client cancels it"(pair) {
+  async "an idle watch that resumes before an explicit compaction gets compact_revision and can be canceled"(
+    pair,
+  ) {
     const { revision } = pair;
     await outliveHistory(pair);
     await pair.succeed("compact", { revision: pair.revision });
@@ -103,7 +107,7 @@ const GRPC_CASES: Cases = {
 
 for (const transport of TRANSPORTS) {
   Deno.test(
-    `[system] whole streams of watches over ${transport} are those of etcd`,
+    `[system] watch streams over ${transport} match real etcd response by response, despite automatic compaction`,
     needs(ETCD),
     async (t) => {
       await using pair = await Pair.start(transport, [

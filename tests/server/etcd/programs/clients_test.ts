@@ -34,7 +34,7 @@ async function compile(name: string, directory: TemporaryDirectory): Promise<str
 }
 
 Deno.test(
-  "[system] Go's waiters and watches outlive a compaction and restarts",
+  "[system] lock waiters and watches of etcd's Go client survive a compaction and node restarts",
   needs(GO, GO_CLIENT),
   async () => {
     using directory = new TemporaryDirectory();
@@ -49,7 +49,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] Go's locks, elections and STM lose no update",
+  "[system] locks, elections and STM of etcd's Go client lose no concurrent update",
   needs(GO, GO_CLIENT),
   async () => {
     using directory = new TemporaryDirectory();
@@ -63,7 +63,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] Python's etcd3 and etcd3gw write, watch and lock",
+  "[system] the Python clients etcd3 and etcd3gw can write, watch and lock",
   needs(PYTHON_CLIENTS),
   async () => {
     await using servers = await Servers.start({ size: 1 });
@@ -82,15 +82,19 @@ Deno.test(
   },
 );
 
-Deno.test("[system] Node's etcd3 writes, watches, locks and elects", needs("node"), async () => {
-  using directory = new TemporaryDirectory();
-  installLargePackage(ETCD_PACKAGE, directory.path);
-  await using servers = await Servers.start({ size: 1 });
-  const args = [`${HERE}/client.cjs`, ...servers.urls];
-  assertEquals(await linesOf(new Program("node", args, { cwd: directory.path })), [
-    'true {"host":"pg","port":"5432","session":"up"}',
-    "up",
-    "3",
-    "ada",
-  ]);
-});
+Deno.test(
+  "[system] the Node.js client etcd3 can write, watch, lock and run an election",
+  needs("node"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    installLargePackage(ETCD_PACKAGE, directory.path);
+    await using servers = await Servers.start({ size: 1 });
+    const args = [`${HERE}/client.cjs`, ...servers.urls];
+    assertEquals(await linesOf(new Program("node", args, { cwd: directory.path })), [
+      'true {"host":"pg","port":"5432","session":"up"}',
+      "up",
+      "3",
+      "ada",
+    ]);
+  },
+);

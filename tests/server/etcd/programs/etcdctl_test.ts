@@ -87,7 +87,7 @@ const STEPS: Record<string, (etcdctl: Etcdctl, servers: Servers) => Promise<void
     assertEquals((await servers.leader()).url, url);
   },
 
-  async "a watch goes on when its node stops"(etcdctl, servers) {
+  async "a watch misses no event while each node restarts in turn"(etcdctl, servers) {
     await using watch = etcdctl.start("watch tick --rev 3");
     for (const [index, node] of servers.nodes.entries()) {
       await etcdctl.run(`put tick ${index}`);
@@ -115,7 +115,7 @@ Deno.test("[system] etcdctl works over mutual TLS", needs(ETCDCTL), async (t) =>
 });
 
 Deno.test(
-  "[system] etcdctl signs in with a token, and learns what to use instead",
+  "[system] etcdctl authenticates with a token as its password, and role add fails with a pointer to raftkv role",
   needs(ETCDCTL),
   async () => {
     await using site = new InProcessCluster();

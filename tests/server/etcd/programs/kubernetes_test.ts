@@ -48,7 +48,7 @@ const STEPS: Record<string, (kubernetes: Kubernetes, servers: Servers) => Promis
     assertEquals(deleted, new Set(names));
   },
 
-  async "controllers make, scale and collect pods across the loss of the leader"(
+  async "controllers create, scale and garbage-collect pods across the loss of the leader"(
     kubernetes,
     servers,
   ) {
@@ -97,7 +97,7 @@ for (const hasCache of [true, false]) {
 }
 
 Deno.test(
-  "[system] Kubernetes moves in from etcd with its objects",
+  "[system] Kubernetes keeps its objects after its data is imported from etcd with raftkv import",
   needs(ETCD, ...PROGRAMS),
   async () => {
     const [path, options] = [`${CORE}/configmaps`, { size: 1, hasTls: true }];

@@ -84,7 +84,7 @@ const WAITERS: Readonly<Record<string, Waiters>> = {
 };
 
 Deno.test(
-  "[system] quiet waiters go on after a compaction and restarts",
+  "[system] idle etcdctl lock, elect, watch and make-mirror commands survive a compaction and node restarts",
   needs(ETCDCTL),
   async (t) => {
     await using servers = await startWithShortHistory();

@@ -29,7 +29,7 @@ function addRoute(servers: Servers, name: string): Promise<unknown> {
 }
 
 Deno.test(
-  "[system] Traefik follows its keys through a compaction and restarts",
+  "[system] Traefik keeps picking up route changes from its etcd provider across a compaction and node restarts",
   needs("traefik"),
   async () => {
     await using servers = await startWithShortHistory();

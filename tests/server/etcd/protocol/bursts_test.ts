@@ -24,25 +24,29 @@ const MIB = 2 ** 20;
 const times = <Item>(length: number, itemAt: (at: number) => Item) =>
   Array.from({ length }, (_, at) => itemAt(at));
 
-Deno.test("a paged list is encoded like a whole one, and a large value in pieces", heavy, () => {
-  const large = { key: "large", value: new Uint8Array(500_001).map((_, at) => at % 251) };
-  const small = times(9_000, (version) => ({ key: "small", version }));
-  for (const pages of [[[], small, [], [large, small[0]!], []], [[]]] as KeyValue[][][]) {
-    const responseOf = (kvs: KeyValue[] | PagedList<KeyValue>) => ({
-      succeeded: true,
-      responses: times(2, () => ({ responseRange: { kvs, count: 1 } })),
-    });
-    const [paged, whole] = [responseOf(new PagedList(() => pages, 0)), responseOf(pages.flat())];
-    const type = typeOf("TxnResponse");
-    const pieces = [...encodeInPieces(type, paged).filter((piece) => piece !== null)];
-    const texts = [...jsonPieces(type, paged)];
-    assert(Buffer.concat(pieces).equals(framed("TxnResponse", whole)));
-    assert(texts.join("") === [...jsonPieces(type, whole)].join(""));
-    const { kvs = [] } = JSON.parse(texts.join("")).responses[1].response_range;
-    assert(kvs.length === 0 || kvs.at(-2).value === large.value.toBase64());
-    assert([...pieces, ...texts].every(({ length }) => length <= 2 * PIECE_BYTES));
-  }
-});
+Deno.test(
+  "a PagedList encodes to the same protobuf and JSON as a plain array, in pieces of bounded size",
+  heavy,
+  () => {
+    const large = { key: "large", value: new Uint8Array(500_001).map((_, at) => at % 251) };
+    const small = times(9_000, (version) => ({ key: "small", version }));
+    for (const pages of [[[], small, [], [large, small[0]!], []], [[]]] as KeyValue[][][]) {
+      const responseOf = (kvs: KeyValue[] | PagedList<KeyValue>) => ({
+        succeeded: true,
+        responses: times(2, () => ({ responseRange: { kvs, count: 1 } })),
+      });
+      const [paged, whole] = [responseOf(new PagedList(() => pages, 0)), responseOf(pages.flat())];
+      const type = typeOf("TxnResponse");
+      const pieces = [...encodeInPieces(type, paged).filter((piece) => piece !== null)];
+      const texts = [...jsonPieces(type, paged)];
+      assert(Buffer.concat(pieces).equals(framed("TxnResponse", whole)));
+      assert(texts.join("") === [...jsonPieces(type, whole)].join(""));
+      const { kvs = [] } = JSON.parse(texts.join("")).responses[1].response_range;
+      assert(kvs.length === 0 || kvs.at(-2).value === large.value.toBase64());
+      assert([...pieces, ...texts].every(({ length }) => length <= 2 * PIECE_BYTES));
+    }
+  },
+);
 
 /** A node whose ranges have 40 pages and each take the largest window. Its budget has a clock of its own. */
 function nodeWithRanges() {
@@ -73,7 +77,7 @@ const STALLS = {
 };
 
 for (const [name, stall] of Object.entries(STALLS)) {
-  Deno.test(`${name}: a response holds its window until it is sent, or its client blocks others`, async () => {
+  Deno.test(`${name}: a large response holds its memory budget until sent, or until evicted for blocking other clients`, async () => {
     const { node, clock, read } = nodeWithRanges();
     await using _ = node;
     await using first = new GrpcClient(node.url);
@@ -101,7 +105,7 @@ for (const [name, stall] of Object.entries(STALLS)) {
 }
 
 Deno.test(
-  "a burst on one connection waits at its client, over gRPC and the gateway",
+  "a burst of puts above a connection's memory budget all succeeds over gRPC and the JSON gateway",
   heavy,
   async () => {
     const put: EtcdService["put"] = ({ value }) =>
@@ -121,7 +125,7 @@ Deno.test(
   },
 );
 
-Deno.test("the streams of a connection that ends are closed in slices", async () => {
+Deno.test("the gRPC calls of a closed connection are aborted in batches across several scheduler slices", async () => {
   const calls: Call[] = [];
   await using node = new ScriptedNode({ lock: (_, call) => new Promise(() => calls.push(call)) });
   const socket = connect(node.listener.port, "127.0.0.1");

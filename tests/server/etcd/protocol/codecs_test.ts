@@ -68,14 +68,14 @@ async function assertSurvives(name: MessageName, message: Message): Promise<void
   assertEquals(await parsed(type, [...jsonPieces(type, message)].join("")), message);
 }
 
-Deno.test("every message survives both encodings, with exact integers", async () => {
+Deno.test("every etcd message round-trips through protobuf and JSON, with exact 64-bit integers", async () => {
   for (const name of Object.keys(MESSAGES) as MessageName[]) {
     const survives = (message: Message) => assertSurvives(name, message);
     await fc.assert(fc.asyncProperty(anyMessage(typeOf(name)), survives), { numRuns: 5 });
   }
 });
 
-Deno.test("messages have the bytes that the wire format prescribes", () => {
+Deno.test("protobuf encoding and decoding match known bytes, including packed, unknown and oneof fields", () => {
   const bytes = framed("WatchResponse", {
     header: { clusterId: 2n ** 64n - 1n },
     watchId: -1,
@@ -113,7 +113,7 @@ Deno.test("a large response is encoded in small pieces, also inside a transactio
   }
 });
 
-Deno.test("any bytes decode, or fail with a status", () => {
+Deno.test("decoding arbitrary bytes either succeeds or throws a GrpcError with code INTERNAL", () => {
   const valid = framed("TxnRequest", {
     compare: [{ key: "a", modRevision: 7 }],
     success: [{ requestTxn: { failure: [{ requestPut: { key: "a", value: "b", lease: -1 } }] } }],
@@ -136,7 +136,7 @@ Deno.test("any bytes decode, or fail with a status", () => {
   }
 });
 
-Deno.test("decoding bounds the levels and the items of a request", () => {
+Deno.test("decode rejects requests with too deep nesting or too many items", () => {
   const nested = (levels: number): Message =>
     levels === 0 ? {} : { success: [{ requestTxn: nested(levels - 1) }] };
   decode(TXN, framed("TxnRequest", nested(128)).subarray(5));
@@ -150,7 +150,7 @@ Deno.test("decoding bounds the levels and the items of a request", () => {
   }
 });
 
-Deno.test("JSON may have either spelling of names, enumerations, integers and base64", async () => {
+Deno.test("parseJson accepts both protobuf JSON forms of names, enums, integers and base64, and rejects invalid values", async () => {
   const range = typeOf("RangeRequest");
   assertEquals(
     await parsed(

@@ -8,7 +8,7 @@ import { ScriptedNode } from "./scripted_node.ts";
 
 const TIMEOUT_MS = 60_000;
 
-Deno.test("a client can finish a message that is too large, so that its stream closes", async () => {
+Deno.test("an oversized gRPC message gets an error status, and the client can finish sending so the stream closes", async () => {
   await using node = new ScriptedNode({ put: () => Promise.resolve({}) });
   using owned = new DisposableStack();
   const session = owned.adopt(connect(node.url), (each) => each.destroy());
@@ -30,7 +30,7 @@ Deno.test("a client can finish a message that is too large, so that its stream c
   }
 });
 
-Deno.test("our client reports the status of a call that is reset before its request has left", async () => {
+Deno.test("EtcdClient reports the gRPC status of a call that the server resets before the request is fully sent", async () => {
   await using node = new ScriptedNode({});
   const { signal } = new AbortController();
   using client = new EtcdClient(node.url, { timeoutMs: TIMEOUT_MS, signal });

@@ -20,7 +20,7 @@ async function post(url: string, body: string): Promise<[number, unknown]> {
 
 const failure = (code: number, message: string) => ({ error: message, code, message });
 
-Deno.test("the gateway serves a method under each version, and says which etcd it is", async () => {
+Deno.test("the gateway serves methods under /v3, /v3beta and /v3alpha, and /version reports an etcd version", async () => {
   await using node = new ScriptedNode({ put });
   for (const version of ["v3", "v3beta", "v3alpha"]) {
     assertEquals(await post(`${node.url}/${version}/kv/put`, '{"key":"YQ==","lease":-5}'), [
@@ -34,7 +34,7 @@ Deno.test("the gateway serves a method under each version, and says which etcd i
   assertEquals((await get("/health")).health, "true");
 });
 
-Deno.test("an error has its code, its text twice, and the HTTP status of that code", async () => {
+Deno.test("a gateway error has the gRPC code, the text in both error and message, and the matching HTTP status", async () => {
   await using node = new ScriptedNode({ put });
   const cases = [
     ["kv/put", "", 404, failure(5, "etcdserver: requested lease not found")],
@@ -52,7 +52,7 @@ Deno.test("an error has its code, its text twice, and the HTTP status of that co
   assertMatch(JSON.stringify(await post(`${node.url}/v3/kv/put`, "{")), /^\[400,.*"code":3,/);
 });
 
-Deno.test("the limits count the bytes of a value, not its base64", async () => {
+Deno.test("the gateway's request size limit counts decoded bytes, not their base64 length", async () => {
   await using node = new ScriptedNode({ put });
   const bodyOf = (sizeBytes: number) =>
     JSON.stringify({ key: "YQ==", value: new Uint8Array(sizeBytes).toBase64() });
@@ -67,7 +67,7 @@ Deno.test("the limits count the bytes of a value, not its base64", async () => {
   assertEquals((await mounted.json()).header, { revision: "1572857" });
 });
 
-Deno.test("a large response arrives whole", async () => {
+Deno.test("the gateway returns a range response of 3,000 keys completely", async () => {
   const kvs = Array.from({ length: 3_000 }, (_, at) => ({ key: `${at}`.padEnd(99), version: 1 }));
   await using node = new ScriptedNode({ range: () => Promise.resolve({ kvs, count: 3_000 }) });
   assertEquals(await post(`${node.url}/v3/kv/range`, ""), [200, {
@@ -76,7 +76,7 @@ Deno.test("a large response arrives whole", async () => {
   }]);
 });
 
-Deno.test("a stream has one message in each chunk, and ends with its error", async () => {
+Deno.test("a gateway stream sends one JSON message per HTTP chunk and ends with an error message on shutdown", async () => {
   await using node = new ScriptedNode({
     leaseKeepAlive: async function* (requests, call) {
       for await (const { id } of requests) yield { id };
@@ -104,7 +104,7 @@ Deno.test("a stream has one message in each chunk, and ends with its error", asy
   assertEquals((await post(`${node.url}/v3/lease/keepalive`, '{"ID":true}'))[0], 400);
 });
 
-Deno.test("a call that waits ends when its client leaves", async () => {
+Deno.test("a blocked gateway lock or observe call is canceled when its client disconnects", async () => {
   const calls: Call[] = [];
   await using node = new ScriptedNode({
     lock: (_, call) => new Promise(() => calls.push(call)),
@@ -131,7 +131,7 @@ Deno.test("a call that waits ends when its client leaves", async () => {
   }
 });
 
-Deno.test("under another server, only a call that waits reads the signal of its request", async () => {
+Deno.test("a gateway mounted in another server reads request.signal only for calls that block, and cancels them on abort", async () => {
   const calls: Call[] = [];
   await using node = new ScriptedNode({
     lock: (_, call) => new Promise(() => calls.push(call)),

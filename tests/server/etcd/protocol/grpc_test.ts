@@ -36,7 +36,7 @@ async function settled({ grpc }: ScriptedNode): Promise<void> {
   for (let round = 0; round < 20; round++) await grpc.call("put", {});
 }
 
-Deno.test("a call gets its response, its metadata, and a line in the metrics", async () => {
+Deno.test("a unary gRPC call passes its metadata to the handler, returns the response and is counted in the metrics", async () => {
   const calls: Call[] = [];
   await using node = new ScriptedNode({ put: (request, call) => put(request, calls[0] = call) });
   const { header } = await node.grpc.call("put", { value: "abc" }, {
@@ -51,7 +51,7 @@ Deno.test("a call gets its response, its metadata, and a line in the metrics", a
   assertEquals([...node.service.monitor.route("POST", "/etcdserverpb.KV/Put").counts], [[200, 1]]);
 });
 
-Deno.test("a failure becomes etcd's status, and an unexpected one reveals nothing", async () => {
+Deno.test("errors map to etcd's gRPC statuses, and an unexpected error's message is not sent to the client", async () => {
   const cases = [
     [new GrpcError(5, "é 100%\n."), "5 é 100%\n."],
     [new ApiError("quota_exceeded"), "8 etcdserver: mvcc: database space exceeded"],
@@ -68,7 +68,7 @@ Deno.test("a failure becomes etcd's status, and an unexpected one reveals nothin
   assertEquals(node.internalErrors.splice(0), [cases[4][0]]);
 });
 
-Deno.test("a malformed call gets a status, and reaches no method", async () => {
+Deno.test("a malformed gRPC call fails with an error status without invoking the handler", async () => {
   let calls = 0;
   await using node = new ScriptedNode({
     put: (...given) => (calls++, put(...given)),
@@ -106,7 +106,7 @@ Deno.test("a malformed call gets a status, and reaches no method", async () => {
   assertMatch(await stream.status(), /^13 .*unmarshalling/);
 });
 
-Deno.test("the largest messages wait for room in the budget, and none fails", async () => {
+Deno.test("concurrent maximum-size gRPC messages wait for the memory budget, and all succeed", async () => {
   let [held, heldMax] = [0, 0];
   await using node = new ScriptedNode({
     put: async (request, call) => {
@@ -127,7 +127,7 @@ Deno.test("the largest messages wait for room in the budget, and none fails", as
   assertEquals(head[":status"], 200);
 });
 
-Deno.test("a client sends only as fast as the method reads, for any length of time", async () => {
+Deno.test("flow control limits a streaming gRPC client to the rate at which the handler reads", async () => {
   const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
   await using node = new ScriptedNode({
     put,
@@ -150,7 +150,7 @@ Deno.test("a client sends only as fast as the method reads, for any length of ti
   assertEquals(await call.status(), "0");
 });
 
-Deno.test("a method is asked for responses only as fast as the client reads", async () => {
+Deno.test("a streaming handler is asked for responses only as fast as the client reads them", async () => {
   let made = 0;
   await using node = new ScriptedNode({
     put,
@@ -164,7 +164,7 @@ Deno.test("a method is asked for responses only as fast as the client reads", as
   assertEquals([await call.status(), made], ["0", 101]);
 });
 
-Deno.test("calls that wait leave the handlers of their connection to others", async () => {
+Deno.test("300 blocked lock and watch calls do not block other calls on the same connection", async () => {
   const { calls, methods } = waiting();
   await using node = new ScriptedNode(methods);
   for (let at = 0; at < 150; at++) {
@@ -177,7 +177,7 @@ Deno.test("calls that wait leave the handlers of their connection to others", as
   assertEquals(new Set(await Promise.all(calls.map(endOf))), new Set(["1 context canceled"]));
 });
 
-Deno.test("a call ends at its reset, its deadline, the lack of a leader, and a stop", async () => {
+Deno.test("a gRPC call ends on stream reset, deadline, loss of the leader with hasleader set, or server shutdown", async () => {
   const { calls, methods } = waiting();
   await using node = new ScriptedNode(methods);
   const { grpc, dispatcher, service } = node;
@@ -220,7 +220,7 @@ Deno.test("a call ends at its reset, its deadline, the lack of a leader, and a s
   assertEquals(await endOf(calls[2]!), "14 etcdserver: server stopped");
 });
 
-Deno.test("a hung disk ends no stream of renewals, and the lack of a leader does", async () => {
+Deno.test("a LeaseKeepAlive stream with hasleader survives a hung disk but ends after 3 s without a leader", async () => {
   await using node = new ScriptedNode({ leaseKeepAlive });
   const { grpc, dispatcher, service } = node;
   const renew = () => grpc.open("leaseKeepAlive", { hasleader: "true" }).send({ id: 1 });
@@ -243,7 +243,7 @@ Deno.test("a hung disk ends no stream of renewals, and the lack of a leader does
   assertEquals(await renew().status(), "14 etcdserver: no leader");
 });
 
-Deno.test("an idle stream outlives the limits of requests, and half a message does not", async () => {
+Deno.test("an idle gRPC stream outlives --request-ms-max, but a partially sent message times out", async () => {
   await using node = new ScriptedNode({ leaseKeepAlive }, {
     requestMsMax: 40,
     headersMsMax: 60_000,

@@ -5,7 +5,7 @@ import { walkSync } from "@std/fs/walk";
 import { METHODS, unimplementedMessage } from "../../../../server/etcd/protocol/methods.ts";
 import { rowsOf } from "../../../docs/tables.ts";
 
-Deno.test("the manual lists the served methods of each service that has others too", () => {
+Deno.test("etcd.md lists exactly the implemented methods of the Cluster, Maintenance and Auth services", () => {
   const docs = new URL("../../../../docs", import.meta.url);
   const page = [...walkSync(docs, { includeDirs: false, includeSymlinks: false })]
     .find(({ name }) => name === "etcd.md");
@@ -21,7 +21,7 @@ Deno.test("the manual lists the served methods of each service that has others t
   }
 });
 
-Deno.test("no method that is served has a hint about what to use instead", () => {
+Deno.test("unimplementedMessage suggests no alternative for methods that are implemented", () => {
   const messages = Object.values(METHODS).map(({ grpcPath }) => unimplementedMessage(grpcPath));
   assertEquals(messages.filter((message) => !message.endsWith(" is not implemented")), []);
 });

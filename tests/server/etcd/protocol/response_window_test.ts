@@ -7,7 +7,7 @@ import { FakeService } from "../../fake_service.ts";
 const records = (length: number, valueBytes: number) =>
   Array.from({ length }, () => ({ key: "a", value: new Uint8Array(valueBytes) }));
 
-Deno.test("only a few values that fit a window are encoded without a pause", () => {
+Deno.test("isQuickToEncode is true only for a response with few records that fits one response window", () => {
   const service = new FakeService();
   const read = { service, call: {} } as unknown as Parameters<typeof windowOf>[2];
   const isQuick = (kvs: unknown) =>
