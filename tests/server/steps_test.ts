@@ -49,6 +49,10 @@ Deno.test("runSteps acquires one large-read slot for large work and releases it 
     release: () => trace.push("release"),
   };
   const onPause = () => trace.length > 5 && call.abort(new Error("canceled"));
-  await assertRejects(() => runSteps(steps, { scheduler, call, largeReads, onPause }), "canceled");
+  await assertRejects(
+    () => runSteps(steps, { scheduler, call, largeReads, onPause }),
+    Error,
+    "canceled",
+  );
   assertEquals(trace, ["step", "pause", "step", "acquire", "pause", "step", "pause", "release"]);
 });

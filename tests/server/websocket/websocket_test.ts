@@ -43,8 +43,12 @@ Deno.test("WebSocket operations return the same results and errors as their HTTP
     );
     await same({ op: "range", countOnly: true }, "/v1/kv?countOnly=true");
     await same({ op: "range", limit: 0 }, "/v1/kv?limit=0");
-    await same({ op: "delete", key: "none" }, "/v1/kv/none?timeout=1s", { method: "DELETE" })
-      .catch(() => {});
+    // Each of the two deletes takes a revision.
+    const deleted = resultOf(await client.ask({ op: "delete", key: "none" })) as {
+      revision: number;
+    };
+    const overHttp = await fetch(`${url}/v1/kv/none?timeout=1s`, { method: "DELETE" });
+    assertEquals(await overHttp.json(), { ...deleted, revision: deleted.revision + 1 });
     await same({ op: "leases" }, "/v1/leases");
     await same({ op: "leaseTimeToLive", lease: "1" }, "/v1/leases/1");
     await same({ op: "leaseKeepAlive", lease: 1 }, "/v1/leases/1/keepalive", { method: "POST" });
