@@ -244,7 +244,10 @@ Deno.test(
   needs("bash"),
   async () => {
     const script = read(".ci/run");
-    const definition = script.slice(script.indexOf("attempt() {"), script.indexOf("\nattempt "));
+    const definition = script.slice(
+      script.indexOf("attempt() {"),
+      script.indexOf("\n# The two sources"),
+    );
     const endAfter = async (failures: number) => {
       using directory = new TemporaryDirectory();
       const { code, stdout } = await run("bash", [
