@@ -70,7 +70,7 @@ const lineFor = (data: string) => ["recover", "--force-new-cluster", "--data", d
 
 const namesIn = (path: string) => [...Deno.readDirSync(path)].map(({ name }) => name).sort();
 
-Deno.test("recover --force-new-cluster makes a single-node cluster with all the member's data and logs the change", () =>
+Deno.test("recover --force-new-cluster makes a single-node cluster with all the member's data and appends the new membership to its Raft log", () =>
   withMember(async ({ data, url, port }) => {
     const before = namesIn(data).filter((name) => name !== "LOCK");
     const nowMs = Date.now();

@@ -88,7 +88,7 @@ async function verdictsOf(url: string, goesOn: (checks: number) => boolean): Pro
   return verdicts;
 }
 
-Deno.test("one 2xx health check registers a program, and three consecutive failures deregister it", async () => {
+Deno.test("register's health check passes after one 2xx, and fails after three consecutive failures", async () => {
   const statuses = [503, 200, 500, 500, 204, 404, 302, 500, 200];
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },

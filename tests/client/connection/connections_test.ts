@@ -76,7 +76,7 @@ Deno.test("a silently dead idle socket is not used for an admin request, nor for
   }
 });
 
-Deno.test("a socket that was idle for ten seconds is checked for liveness before a write or a watch", async () => {
+Deno.test("a write or watch recovers at once if its socket was silently dropped during ten idle seconds", async () => {
   for (const isWatch of [false, true]) {
     const network = keepingNetwork();
     const { time } = network;

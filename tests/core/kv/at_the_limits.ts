@@ -166,7 +166,7 @@ export const REFUSING_LIMITS = {
       const role = { name: `r${at}`, read: [], write: [], rights: [] };
       return store.apply({ kind: "auth", change: { kind: "put_role", role } });
     }).at(-1)!],
-  "bytes of a caller": [255, (store, size) => {
+  "the length of a caller's credential, address and request id": [255, (store, size) => {
     const caller = { credential: text(size), address: text(size), requestId: text(size) };
     return store.apply({ kind: "commit", operations: [put("a", "")] }, caller);
   }],

@@ -19,8 +19,8 @@ const WAYS: readonly {
   readonly name: string;
   readonly via: (machine: KvStateMachine) => KvStateMachine;
 }[] = [
-  { name: "without a restart", via: (machine) => machine },
-  { name: "across a snapshot", via: (machine) => restored(snapshotBytes(machine)) },
+  { name: "with no snapshot in between", via: (machine) => machine },
+  { name: "after a restore from a snapshot", via: (machine) => restored(snapshotBytes(machine)) },
 ];
 
 function increment(idempotencyKey: string, delta = 1n): TxnCommand {

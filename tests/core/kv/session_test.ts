@@ -10,8 +10,8 @@ const WAYS: readonly {
   readonly name: string;
   readonly via: (m: KvStateMachine) => KvStateMachine;
 }[] = [
-  { name: "without a restart", via: (machine) => machine },
-  { name: "across a snapshot", via: (machine) => restored(snapshotBytes(machine)) },
+  { name: "with no snapshot in between", via: (machine) => machine },
+  { name: "after a restore from a snapshot", via: (machine) => restored(snapshotBytes(machine)) },
 ];
 
 for (const { name, via } of WAYS) {

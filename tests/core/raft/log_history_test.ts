@@ -71,7 +71,7 @@ Deno.test("a repair snapshot that contradicts committed entries throws CommitFor
   assertEquals(node.isInstalling, false);
 });
 
-Deno.test("a follower accepts a snapshot that has no term history or conflicts only with uncommitted entries", () => {
+Deno.test("a follower starts receiving a snapshot that has no term history or conflicts only with uncommitted entries", () => {
   const cases = [[snapshot([4, 2]), 3], [snapshotOf({ log: [1, 1, 2, 2] }), 2]] as const;
   for (const [meta, commit] of cases) {
     const harness = new RaftHarness({ term: TERM, log: [1, 1, 1] });

@@ -28,7 +28,7 @@ Deno.test("a new empty store does not rotate out the previous store's backups, e
   assertEquals(othersOf(backups), [`lost ${FIRST} 3`]);
 });
 
-Deno.test("another store's backups count as lost only if it had data, was not restored and no longer writes backups", async () => {
+Deno.test("another store counts as lost only if it had data and writes no more backups, and the current store is no restore", async () => {
   using site = new BackupSite();
   const neighbour = site.start("n1", "abc");
   await neighbour.maybeSave();

@@ -87,7 +87,7 @@ for (const [chosen, key] of [["n2", "old"], ["n3", "new"]] as const) {
 }
 
 Deno.test(
-  "a cluster restored from backup rejects an old member, and still detects a later wipe of its majority",
+  "a cluster restored from backup rejects an old member, and a majority that is wiped later exits when the member with the data returns",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls());
