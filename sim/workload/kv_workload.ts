@@ -45,7 +45,8 @@ import {
 } from "./generator.ts";
 import { ClientRequests, FULL_MARK, LEASE_READ_MARKS, readPages } from "./client_requests.ts";
 import { ClockRecorder } from "./clock_recorder.ts";
-import { ACCOUNTS, EVERYTHING, keyOf, under } from "./keyspace.ts";
+import { startJanitor } from "./janitor.ts";
+import { ACCOUNTS, EVERYTHING, keyOf } from "./keyspace.ts";
 import { KvClient, type SharedState } from "./kv_client.ts";
 import { LogRecorder } from "./log_recorder.ts";
 import { ReportRules, UPGRADE_MARK } from "./report_rules.ts";
@@ -326,33 +327,3 @@ const QUIET_RATE = 1 / 150;
 const WATCH_RATE = 1 / 50;
 const WATCHERS_MAX = 10;
 const LEASES_MS_MAX = 16_000;
-
-const JANITOR_INTERVAL_MS = 3_000;
-
-/**
- * The ranges that the janitor may delete. They exclude the keys that other checks rely on:
- * accounts, counters, locks and the keys that locks guard.
- */
-const DISPENSABLE = [
-  { start: EVERYTHING.start, end: ACCOUNTS.start },
-  ...["cold/", "deno/", "etcd/", "hot/", "leased/", "range/"].map(under),
-];
-
-/**
- * Starts the janitor, a client that deletes data whenever the leader's store is nearly full. It
- * stops when the requests settle. The store must accept writes again by itself after such a
- * deletion, or the run fails for serving no write (I38).
- */
-function startJanitor(world: Cluster<CommandResult>, requests: ClientRequests): void {
-  world.queue.after(JANITOR_INTERVAL_MS, () => {
-    if (requests.isSettling) return;
-    for (const { id, isLeader, machine, replica } of world.nodes) {
-      if (!isLeader) continue;
-      const { history: _, ...live } = (machine as KvStateMachine).memory;
-      if (Object.values(live).reduce((a, b) => a + b) < 0.95 * replica!.quotaBytes) continue;
-      const operations = DISPENSABLE.map((range) => ({ kind: "delete_range", ...range } as const));
-      requests.begin({ client: "janitor", node: id, request: { kind: "commit", operations } });
-    }
-    startJanitor(world, requests);
-  });
-}
