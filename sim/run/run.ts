@@ -6,7 +6,7 @@
 //   read at each member.
 // - I39: Every request ends.
 // - I45: The members of the core reach states that are equal to the byte.
-// - A node halts only if a fault explains it.
+// - A node halts after an I/O error, and only if a fault explains it.
 // - The history of the clients passes the workload's own checks.
 //
 // A violation:
@@ -33,6 +33,7 @@ import { FAULT_CLASSES } from "../faults/faults.ts";
 import { DecidedProposals } from "../invariants/decided_proposals.ts";
 import { CoverageMarks } from "./coverage_marks.ts";
 import { Marks } from "../observe/marks.ts";
+import { FileStorage } from "../storage/file_storage.ts";
 import { describePlan, type Plan, type PlanLimits, planOf, quotaOf } from "./plan.ts";
 import { SnapshotChecker } from "./snapshot_checker.ts";
 import type { Violation, Workload, WorkloadKind } from "./workload.ts";
@@ -183,6 +184,7 @@ class Run<Result> {
   async #heal(): Promise<ReadonlySet<NodeId>> {
     const { world } = this;
     heal(world);
+    if (failedIds(world).length > 0) await this.#restartFailed();
     if (this.#random() < RESTART_SHARE) this.#restartAll();
     await this.#endChanges();
     // The choice of the core depends on each node's log, so the nodes must have read their disks.
@@ -199,6 +201,19 @@ class Run<Result> {
     }
     world.partition([...core], others);
     return core;
+  }
+
+  /**
+   * Waits for each node that has had an I/O error to halt, and restarts it. A node may halt only
+   * after the faults, for example if its disk hung, and no fault supervises it by then.
+   */
+  async #restartFailed(): Promise<void> {
+    const { world } = this;
+    const ids = failedIds(world);
+    await this.#runUntil("a node halts after an I/O error", 60_000, () => {
+      return failedIds(world).length === 0;
+    });
+    for (const id of ids) world.start(id);
   }
 
   /** Restarts all running nodes, so that the cluster must recover from its disks alone. */
@@ -356,6 +371,12 @@ class Run<Result> {
     this.world.queue.owesTurn = false;
     await yieldToEventLoop();
   }
+}
+
+/** Returns the nodes that have had an I/O error, and have not halted yet. */
+function failedIds({ nodes }: World): NodeId[] {
+  return nodes.filter(({ storage }) => storage instanceof FileStorage && storage.hasFailed)
+    .map(({ id }) => id);
 }
 
 /** The bytes of a node's state. */

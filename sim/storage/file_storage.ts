@@ -65,6 +65,7 @@ export class FileStorage implements NodeStorage {
   readonly #options: FileStorageOptions;
   #store: Storage | null = null;
   #life = 0;
+  #hasFailed = false;
   #isShortOfRoom = false;
   /** The batch and the snapshot that are being written. Each may or may not survive a crash. */
   #writing: PersistBatch | null = null;
@@ -88,7 +89,19 @@ export class FileStorage implements NodeStorage {
   /** Begins with an empty disk. */
   constructor(options: FileStorageOptions) {
     this.#options = options;
-    this.vfs.beforeOperation = (operation) => this.beforeOperation(operation);
+    this.vfs.beforeOperation = (operation) => {
+      try {
+        this.beforeOperation(operation);
+      } catch (error) {
+        this.#hasFailed = true;
+        throw error;
+      }
+    };
+  }
+
+  /** Whether `beforeOperation` has thrown since the last crash. The node may not know it yet. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
   }
 
   /** The id of the data directory. */
@@ -227,6 +240,7 @@ export class FileStorage implements NodeStorage {
   crash(): void {
     const { random } = this.#options;
     this.#life++;
+    this.#hasFailed = false;
     this.#store = null;
     this.#stuck = null;
     this.#exclusive = Promise.resolve();
