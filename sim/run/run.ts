@@ -6,7 +6,8 @@
 //   read at each member.
 // - I39: Every request ends.
 // - I45: The members of the core reach states that are equal to the byte.
-// - A node halts after an I/O error, and only if a fault explains it.
+// - A node halts only if a fault explains it.
+// - A node that has had an I/O error halts.
 // - The history of the clients passes the workload's own checks.
 //
 // A violation:
@@ -184,7 +185,9 @@ class Run<Result> {
   async #heal(): Promise<ReadonlySet<NodeId>> {
     const { world } = this;
     heal(world);
-    if (failedIds(world).length > 0) await this.#restartFailed();
+    const failed = failedIds(world);
+    // Even an empty wait would let pending disk operations go first, and change the seed's run.
+    if (failed.length > 0) await this.#restartFailed(failed);
     if (this.#random() < RESTART_SHARE) this.#restartAll();
     await this.#endChanges();
     // The choice of the core depends on each node's log, so the nodes must have read their disks.
@@ -204,12 +207,11 @@ class Run<Result> {
   }
 
   /**
-   * Waits for each node that has had an I/O error to halt, and restarts it. A node may halt only
-   * after the faults, for example if its disk hung, and no fault supervises it by then.
+   * Waits for each node that has had an I/O error to halt, and restarts it. A hung disk can delay
+   * the halt until the faults have ended, and with them the supervisor that restarts nodes.
    */
-  async #restartFailed(): Promise<void> {
+  async #restartFailed(ids: readonly NodeId[]): Promise<void> {
     const { world } = this;
-    const ids = failedIds(world);
     await this.#runUntil("a node halts after an I/O error", 60_000, () => {
       return failedIds(world).length === 0;
     });

@@ -10,11 +10,13 @@ const LIMITS = {
   stormMsMax: 10_000,
 };
 
-/** The seeds up to 500 whose nodes use files that fail. */
-const SEEDS = Array.from({ length: 500 }, (_, at) => at + 1).filter((seed) => {
-  const { faults, segmentBytesMax, isHeavy } = planOf(seed, LIMITS);
-  return faults.includes("io_error") && segmentBytesMax !== undefined && !isHeavy;
-});
+/** Yields the seeds up to 500 whose nodes use files that fail. */
+function* failingSeeds(): Generator<number> {
+  for (let seed = 1; seed <= 500; seed++) {
+    const { faults, segmentBytesMax, isHeavy } = planOf(seed, LIMITS);
+    if (faults.includes("io_error") && segmentBytesMax !== undefined && !isHeavy) yield seed;
+  }
+}
 
 /** Runs a seed, and calls `onLine` with each line of its trace. Returns the violation, or null. */
 async function run(seed: number, onLine: (line: string, cluster: Cluster<CommandResult>) => void) {
@@ -27,7 +29,7 @@ async function run(seed: number, onLine: (line: string, cluster: Cluster<Command
 }
 
 Deno.test("a node that halts for an I/O error after the faults is restarted", heavy, async () => {
-  for (const seed of SEEDS) {
+  for (const seed of failingSeeds()) {
     let isOver = false;
     const stopped = new Set<string>();
     let lateCount = 0;
@@ -49,7 +51,8 @@ Deno.test("a node that halts for an I/O error after the faults is restarted", he
 });
 
 Deno.test("a node that never halts after an I/O error is reported", heavy, async () => {
-  const violation = await run(SEEDS[0]!, (line, cluster) => {
+  const [seed] = failingSeeds();
+  const violation = await run(seed!, (line, cluster) => {
     if (!line.includes("* all faults end")) return;
     const { storage } = cluster.nodes.find(({ isUp }) => isUp)!;
     assert(storage instanceof FileStorage);
