@@ -30,6 +30,7 @@ export const GOLDEN_SETS: readonly string[] = [
   "v10/7b6b5809",
   "v10/92b887b7",
   "v10/0a7fc4dc",
+  "v10/7152ec6f",
 ];
 
 /**

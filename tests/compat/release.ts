@@ -31,6 +31,9 @@ export const EIGHTH_RELEASE = "92b887b7";
 /** The release that added Deno KV calls over the WebSocket, and direct calls to an embedded node. */
 export const NINTH_RELEASE = "0a7fc4dc";
 
+/** The release that added the order of embedded writes, and the warnings of an embedded node. */
+export const TENTH_RELEASE = "7152ec6f";
+
 /** The newest cluster version that each release knows, oldest release first. */
 const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [FIRST_RELEASE, 2],
@@ -42,6 +45,7 @@ const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [SEVENTH_RELEASE, 10],
   [EIGHTH_RELEASE, 10],
   [NINTH_RELEASE, 10],
+  [TENTH_RELEASE, 10],
 ]);
 
 /** All earlier releases, oldest first. */

@@ -16,27 +16,7 @@ export interface Difference {
 }
 
 /** All differences that are allowed. */
-export const DIFFERENCES: readonly Difference[] = [
-  {
-    kind: "detail that no program can rely on",
-    reason: "The size of the client's code, which grows with its features.",
-    tests: {
-      "92b887b7:tests/client/package/package_test.ts": ["the client is under 152 KB when minified"],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
-    reason:
-      "Followers waited for a leader that had stepped down. In today's copies, one is asked to " +
-      "take over, and another grants that leader a pre-vote.",
-    tests: {
-      "92b887b7:tests/core/raft/scenarios_test.ts": [
-        "the scenario leader_disk_hangs.txt plays as written",
-        "the scenario single_server_bug.txt plays as written",
-      ],
-    },
-  },
-];
+export const DIFFERENCES: readonly Difference[] = [];
 
 /** Returns the names of the tests of `COMMIT:PATH` that may differ. */
 export function differencesIn(file: string): string[] {

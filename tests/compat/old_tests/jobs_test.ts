@@ -21,7 +21,7 @@ Deno.test(
     using directory = new TemporaryDirectory();
     const releases = unpackLastReleases(directory.path);
     const counts = releases.map(({ commit, tests }) => [commit, tests.length]);
-    assertEquals(counts, [["92b887b7", 251], ["0a7fc4dc", 253]]);
+    assertEquals(counts, [["0a7fc4dc", 253], ["7152ec6f", 258]]);
     const { tree, tests } = releases.at(-1)!;
     const alone = selectTests(tree, new Set(borrowedModulesOf(tree)));
     assertEquals(alone, tests, "the gate, which unpacks only the newest release, selects the same");

@@ -1,7 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { RELEASES } from "../release.ts";
 import { unlessCoveredBy } from "./plan.ts";
-import { REDECLARED } from "./redeclared.ts";
 import { checkListedFiles } from "./releases.ts";
 import { borrowedModulesOf, selectTests } from "./selection.ts";
 
@@ -75,7 +74,7 @@ start("a b");`;
   assertEquals(extentWith(test.replace("a b", "a  b")), "quick");
 });
 
-Deno.test("an earlier release's test is not rerun just because Deno.test became heavy.test", () => {
+Deno.test("an earlier release's test is not rerun just because it became heavy", () => {
   const path = "tests/cli/a_test.ts";
   const release = { commit: RELEASES.at(-1)!, tree: new Map([[path, 'Deno.test("a", run);']]) };
   const extentWith = (test: string) => {
@@ -87,19 +86,17 @@ Deno.test("an earlier release's test is not rerun just because Deno.test became 
   assertEquals(extentWith('Deno.test("[system] a", slow, run);'), "quick");
 });
 
-Deno.test("the gate repeats an old test for a new body or need, but not for a new name or form", () => {
+Deno.test("the gate repeats an old test for a new body or need, but not for a new name", () => {
   const path = "tests/cli/a_test.ts";
-  const tree = new Map([[path, 'needs(historyOf(A), "jq").test("a", () => run("b c"));']]);
-  const extentWith = (needed: string, body: string, file = path) => {
+  const tree = new Map([[path, 'Deno.test("a", needs(historyOf(A), "jq"), () => run("b c"));']]);
+  const extentWith = (needed: string, body: string) => {
     const text = `Deno.test(\n  "[system] new",\n  needs(${needed}),\n  () => ${body},\n);`;
-    const release = { commit: RELEASES.at(-1)!, tree: new Map([[file, tree.get(path)!]]) };
-    return unlessCoveredBy(new Map([[file, text]]))({ path, sources: [file] }, release);
+    const release = { commit: RELEASES.at(-1)!, tree };
+    return unlessCoveredBy(new Map([[path, text]]))({ path, sources: [path] }, release);
   };
   assertEquals(extentWith('historyOf(A), "jq"', 'run("b c")'), "none");
   assertEquals(extentWith('historyOf(A), "jq"', 'run("bc")'), "quick");
   assertEquals(extentWith('historyOf(A), "jq", BEFORE_RELEASE', 'run("b c")'), "quick");
-  const [listed = path] = Object.keys(REDECLARED);
-  assertEquals(extentWith('historyOf(A), "jq"', "other()", listed), "quick");
 });
 
 Deno.test("an allowed difference must name a file selected from one of the releases", () => {
