@@ -31,10 +31,10 @@ ENV DENO_DIR=/deno-dir \
 # /livez needs neither TLS nor a token, nor a leader: a restart would only set such a node back. One
 # that reads its data does not answer yet. fetch would ask a proxy, if Docker names one to containers.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=1m \
-    CMD ["deno", "eval", "import { get } from 'node:http'; \
+    CMD ["deno", "eval", "--no-config", "import { get } from 'node:http'; \
     get('http://' + Deno.env.get('RAFTKV_LISTEN') + '/livez', \
     ({ statusCode }) => Deno.exit(statusCode === 200 ? 0 : 1))"]
 # Deno shows the limits of cgroups only to a program with all permissions. A node reads them, and then
 # gives up running programs and loading libraries.
-ENTRYPOINT ["deno", "run", "--no-prompt", "--allow-all", "/raftkv.js"]
+ENTRYPOINT ["deno", "run", "--no-config", "--no-prompt", "--allow-all", "/raftkv.js"]
 CMD ["serve"]

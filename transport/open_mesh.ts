@@ -1,7 +1,5 @@
 // The transport of a node over WebSockets.
 
-// @ts-types="./ws.d.ts"
-import { type ClientOptions, WebSocket } from "ws";
 import { addressOf } from "@raftkv/core/api/address/internal";
 import { FRAME_BYTES_MAX } from "./frame.ts";
 import { systemLookups } from "./lookup.ts";
@@ -9,6 +7,7 @@ import { type Mesh, type MeshOptions as SocketMeshOptions, openMeshOver } from "
 import { type DialPeer, type PeerSocket, peerSocketOfWs } from "./peer_socket.ts";
 import { connectTcp, hasTls } from "./tcp.ts";
 import { connectTls, type ConnectTlsOptions } from "./tls/connect.ts";
+import { type ClientOptions, WebSocket } from "./ws_package.ts";
 
 /** The options of a mesh over WebSockets. */
 export interface MeshOptions extends Omit<SocketMeshOptions, "dial"> {

@@ -164,7 +164,7 @@ export const COMMANDS: readonly ExpectedCommand[] = [
   },
   // It starts a cluster on fixed ports.
   {
-    begins: "deno run --no-prompt --allow-net",
+    begins: "deno run --no-config --no-prompt --allow-net",
     elsewhere: {
       file: "tests/tools/packages/cli_test.ts",
       says: "describeMissingRuntime(complaint",

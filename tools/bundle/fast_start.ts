@@ -4,11 +4,14 @@
  * Makes each module that is initialised on demand load its built-in modules of Node then. The bundler leaves
  * them as imports, which all load before the first line and take longer than the rest of a short command.
  *
+ * It also limits `require` to those modules. That of the bundler searches all parent folders for an
+ * optional package, and so would run code that another user has put there.
+ *
  * @throws {Error} if the output has a form that this does not know
  */
 export function withLazyBuiltins(script: string): string {
   if (!script.includes(REQUIRE)) throw new Error("Cannot find the bundler's require");
-  return script.replace(REQUIRE, LAZY_REQUIRE).split(MODULE_START).map(lazyModule).join("");
+  return script.replace(REQUIRE, BUILTIN_REQUIRE).split(MODULE_START).map(lazyModule).join("");
 }
 
 /** Escapes all characters beyond ASCII. One of them makes V8 keep two bytes for each of the script. */
@@ -45,8 +48,11 @@ function lazyModule(module: string): string {
 
 const REQUIRE = `import { createRequire as __deno_internal_createRequire } from "node:module";
 var __require = __deno_internal_createRequire(import.meta.url);`;
-const LAZY_REQUIRE = `var __require = (name) =>
-  globalThis.process.getBuiltinModule("node:module").createRequire(import.meta.url)(name);`;
+const BUILTIN_REQUIRE = `var __require = (name) => {
+  const builtin = globalThis.process.getBuiltinModule(name);
+  if (builtin !== undefined) return builtin;
+  throw new Error("Cannot load " + name + ": It is not in the bundle");
+};`;
 
 /** The bundler begins each module with its path in a comment. */
 const MODULE_START = /^(?=\/\/ \S+\.[cm]?[jt]sx?\n)/m;

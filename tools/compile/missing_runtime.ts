@@ -32,6 +32,7 @@ export function describeMissingRuntime(
 ): string | null {
   const [url, path] = /https:\/\/[^/\s]+\/(\S+\/denort\S*\.zip)/.exec(complaint) ?? [];
   if (url === undefined) return null;
+  const flags = ["--no-config", ...PERMISSIONS].map(quoted).join(" ");
   return `Cannot build the binary: deno compile cannot fetch its runtime, denort
 
 On a machine that can, fetch
@@ -40,7 +41,7 @@ put it here, under this name, and run the task again:
   ${denoDir}/dl/${path}
 
 Or do without a binary. ${bundle} is the same program for any machine that has Deno:
-  deno run ${PERMISSIONS.map(quoted).join(" ")} --v8-flags=${V8_FLAGS} ${quoted(bundle)}`;
+  deno run ${flags} --v8-flags=${V8_FLAGS} ${quoted(bundle)}`;
 }
 
 /** A word for a shell, which would take a star for a pattern. */
