@@ -1,8 +1,11 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { existsSync } from "node:fs";
+import { Buffer } from "node:buffer";
+import { V8_FLAGS } from "../../cli/program.ts";
 import { describeMissingRuntime } from "../../tools/compile/missing_runtime.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { LINUX, needs } from "../support/needs.ts";
-import { run } from "../../tools/run.ts";
+import { copyCheckout } from "../../tools/release/copy.ts";
+import { run, runOrThrow } from "../../tools/run.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -35,40 +38,91 @@ Deno.test("docs/installation.md shows the same deno run command for the bundle a
   assertStringIncludes(document, `\n${line} cluster\n`);
 });
 
-/**
- * A program of this system that `deno compile` takes for its runtime: only its size is of interest.
- */
-const RUNTIME = "/bin/true";
-
-// Elsewhere its format is another, and Deno looks closer.
+// On other systems the format of a binary is another.
 Deno.test(
-  "[system] the compiled binary contains the program and no test-only packages",
+  "[system] the binary embeds only the bundle, with all permissions, the memory flags and no code cache",
   needs(LINUX),
   async () => {
-    const directory = await Deno.makeTempDir({ prefix: "raftkv_compile_" });
-    const bundle = new URL("dist/raftkv.js", ROOT);
-    const hadBundle = existsSync(bundle);
-    try {
-      const args = ["run", "-A", new URL("tools/compile/main.ts", ROOT).href, "-o", "my binary"];
-      const { code, stdout, stderr } = await run(Deno.execPath(), args, {
-        cwd: ROOT,
-        env: { DENORT_BIN: RUNTIME, INIT_CWD: directory },
-      });
-      assertEquals([code, stderr], [0, ""]);
-      assertMatch(stdout, /^Wrote my binary, [2-4]\.\d MB\n$/);
-      const binary = await Deno.readTextFile(`${directory}/my binary`);
-      assert(binary.includes("Starting one node and waiting for it to lead"));
-      assertMatch(
-        binary,
-        /"v8_flags":\[[^\]]*"--max-semi-space-size=8","--heap-growing-percent=50"\]/,
-      );
-      assert(binary.includes('"code_cache_key":null'), "Other users could plant a code cache");
-      for (const name of ["fast-check", "arktype", "valibot", "openapi-schema-validator"]) {
-        assertEquals(binary.includes(name), false, name);
-      }
-    } finally {
-      await Deno.remove(directory, { recursive: true });
-      if (!hadBundle) await Deno.remove(bundle);
+    const { settings, files, bundle } = await compile([]);
+    assertEquals(files, [{ name: "raftkv.js", sizeBytes: bundle.length }]);
+    assert(bundle.length < 5e6, `The bundle has ${bundle.length} bytes`);
+    assert(bundle.includes("Starting one node and waiting for it to lead"));
+    for (const name of ["fast-check", "arktype", "valibot", "openapi-schema-validator"]) {
+      assertEquals(bundle.includes(name), false, name);
     }
+
+    // An empty list allows everything of its kind.
+    const granted = ["env", "ffi", "import", "net", "read", "run", "sys", "write"];
+    assertEquals(
+      Object.fromEntries(Object.entries(settings.permissions).filter(([, set]) => set !== null)),
+      { ...Object.fromEntries(granted.map((kind) => [`allow_${kind}`, []])), prompt: false },
+    );
+    assertEquals(settings.v8_flags.slice(-2), V8_FLAGS.split(","));
+
+    // Each of these would make the binary read more than the bundle.
+    const { import_map, package_jsons } = settings.workspace_resolver;
+    assertEquals([import_map, package_jsons, settings.node_modules], [null, {}, null]);
+    assertEquals([settings.preload_modules, settings.require_modules], [[], []]);
+    assertEquals([settings.code_cache_key, settings.self_extracting], [null, undefined]);
+    assertEquals([settings.entrypoint_key, settings.env_vars_from_env_file], ["raftkv.js", {}]);
   },
 );
+
+Deno.test(
+  "[system] the build's --v8-flags follow the memory flags",
+  needs(LINUX),
+  async () => {
+    const own = ["--max-old-space-size=8192", "--max-semi-space-size=16"];
+    const { settings } = await compile([`--v8-flags=${own.join(",")}`]);
+    assertEquals(settings.v8_flags.slice(-4), [...V8_FLAGS.split(","), ...own]);
+  },
+);
+
+Deno.test("V8 takes the last of two values of a flag", async () => {
+  const heapLimitWith = async (flags: string) => {
+    const script = `import { getHeapStatistics } from "node:v8";
+      console.log(getHeapStatistics().heap_size_limit);`;
+    return await runOrThrow(Deno.execPath(), [
+      "eval",
+      "--no-config",
+      `--v8-flags=${flags}`,
+      script,
+    ]);
+  };
+  const own = "--max-semi-space-size=64";
+  const [both, onlyOwn, onlyOurs] = await Promise.all(
+    [`${V8_FLAGS},${own}`, own, V8_FLAGS].map(heapLimitWith),
+  );
+  assertEquals(both, onlyOwn);
+  assert(both !== onlyOurs);
+});
+
+/**
+ * Builds a binary in a copy of the checkout, and reads what it embeds. Deno itself stands in for
+ * `denort`, so the result is no working program.
+ */
+async function compile(flags: readonly string[]) {
+  using copy = new TemporaryDirectory();
+  using caller = new TemporaryDirectory();
+  copyCheckout(copy.path, { hasHistory: false });
+  const args = ["run", "-A", "tools/compile/main.ts", "-o", "my binary", ...flags];
+  const { code, stdout, stderr } = await run(Deno.execPath(), args, {
+    cwd: copy.path,
+    env: { DENORT_BIN: Deno.execPath(), INIT_CWD: caller.path },
+  });
+  assertEquals([code, stderr], [0, ""]);
+  assertMatch(stdout, /^Wrote my binary, \d+\.\d MB\n$/);
+  const binary = Buffer.from(Deno.readFileSync(`${caller.path}/my binary`).buffer);
+  const bundle = Buffer.from(Deno.readFileSync(`${copy.path}/dist/raftkv.js`).buffer);
+  assert(binary.includes(bundle), "The binary lacks the bundle");
+
+  // Deno writes the settings and then the list of files as JSON, each after its length in 64 bits.
+  const jsonAt = (start: number) =>
+    JSON.parse(binary.toString("utf8", start, start + Number(binary.readBigUInt64LE(start - 8))));
+  const settingsStart = binary.indexOf('{"argv":[');
+  const entries: { File?: { n: string; o: number[] } }[] = jsonAt(
+    binary.indexOf('[{"', settingsStart),
+  );
+  const files = entries.map(({ File }) => ({ name: File?.n, sizeBytes: File?.o[1] }));
+  return { settings: jsonAt(settingsStart), files, bundle };
+}

@@ -20,8 +20,8 @@ const TASK = "build binary";
 
 /** Flags that `deno compile` gets as they are. */
 const PASSED = {
-  string: ["app-name", "cert", "icon", "v8-flags"],
-  boolean: ["no-code-cache", "no-terminal", "self-extracting"],
+  string: ["app-name", "cert", "icon"],
+  boolean: ["no-terminal", "self-extracting"],
 } as const;
 
 const HELP = `deno task build binary [flags]
@@ -29,6 +29,8 @@ const HELP = `deno task build binary [flags]
 -o, --output FILE   where to write the binary (dist/raftkv)
 --target SYSTEM     the system that it is for (this one):
                     ${TARGETS.join("\n                    ")}
+--v8-flags FLAGS    flags of V8, which add to these or override them:
+                    ${V8_FLAGS}
 
 As in deno compile, whose help explains them:
 ${PASSED.string.map((name) => `--${name} VALUE`).join(", ")},
@@ -37,10 +39,8 @@ ${PASSED.boolean.map((name) => `--${name}`).join(", ")}
 --no-code-cache is always on.`;
 
 const flags = parseArgs(Deno.args, {
-  string: ["output", "target", ...PASSED.string],
-  // A binary would load its code cache from the shared temporary folder, whoever has put it there.
-  default: { "v8-flags": V8_FLAGS, "no-code-cache": true },
-  boolean: ["help", ...PASSED.boolean],
+  string: ["output", "target", "v8-flags", ...PASSED.string],
+  boolean: ["help", "no-code-cache", ...PASSED.boolean],
   alias: { output: "o", help: "h" },
   unknown: (flag) => usageError(TASK, `Cannot take ${flag}`),
 });
@@ -61,7 +61,11 @@ await deno([
   "--quiet",
   // The packages of deno.json are in the bundle, as far as they are needed.
   "--no-config",
+  // A binary would load its code cache from the shared temporary folder, whoever has put it there.
+  "--no-code-cache",
   ...INSTALLED_PERMISSIONS,
+  // V8 takes the last value of a flag.
+  `--v8-flags=${flags["v8-flags"] ? `${V8_FLAGS},${flags["v8-flags"]}` : V8_FLAGS}`,
   ...PASSED.string.flatMap((name) => flags[name] === undefined ? [] : [`--${name}=${flags[name]}`]),
   ...PASSED.boolean.flatMap((name) => flags[name] ? [`--${name}`] : []),
   ...target === undefined ? [] : ["--target", target],
