@@ -1,12 +1,15 @@
 // Counts, logs and traces the requests of one route.
 //
 // The duration of a stream ends when its response starts. A call of gRPC counts with the status that etcd's
-// JSON gateway would give; its streams, `Lock` and `Campaign` count as 200 when they begin. Requests that
-// reach no route, and watches over a WebSocket, are not counted. Only the node that receives a request
-// creates a span. A request over a WebSocket begins its own trace, and only a call of the node's own
-// program joins the active one: a socket's callbacks run in the context of whoever opened the node.
+// JSON gateway would give; its streams, `Lock` and `Campaign` count as 200 when they begin, but their spans
+// last until they end. Requests that reach no route, and watches over a WebSocket, are not counted.
+//
+// Only the node that receives a request creates a span. It has no `url.path`, which would contain keys. A
+// request over a WebSocket begins its own trace, and only a call of the node's own program joins the active
+// one: a socket's callbacks run in the context of whoever opened the node.
 
 import {
+  type Attributes,
   context as contexts,
   propagation,
   ROOT_CONTEXT,
@@ -18,6 +21,7 @@ import {
 } from "@opentelemetry/api";
 import type { Caller } from "@raftkv/core/kv";
 import { Histogram } from "./prometheus.ts";
+import { rpcAttributesOf } from "./rpc_span.ts";
 import type { Clock } from "../host/host.ts";
 
 /** A request that has begun. */
@@ -87,7 +91,19 @@ export class RouteMonitor {
     return { caller, startMs: this.#clock.nowMs(), span: this.#startSpan(request) };
   }
 
-  #startSpan(request: TracedRequest | "in_process" | undefined): Span | undefined {
+  /** Notes that a call of gRPC begins. Its caller must use {@linkcode count}, and end the span. */
+  beginRpc(caller: Caller, request: TracedRequest): Observation {
+    const startMs = this.#clock.nowMs();
+    if (this.#tracer === null) return { caller, startMs, span: undefined };
+    const name = this.labels.route.slice("/".length);
+    const attributes = rpcAttributesOf(name, request.headers.get("host") ?? "");
+    return { caller, startMs, span: this.#startSpan(request, { name, attributes }) };
+  }
+
+  #startSpan(
+    request: TracedRequest | "in_process" | undefined,
+    rpc?: { readonly name: string; readonly attributes: Attributes },
+  ): Span | undefined {
     if (this.#tracer === null) return undefined;
     const context = request === "in_process"
       ? contexts.active()
@@ -97,16 +113,23 @@ export class RouteMonitor {
       });
     const { traceFlags = TraceFlags.SAMPLED, traceState } = trace.getSpanContext(context) ?? {};
     if ((traceFlags & TraceFlags.SAMPLED) === 0) return undefined;
-    const attributes: Record<string, string> = {};
+    const attributes: Attributes = { ...rpc?.attributes };
     if (typeof request === "object") attributes["url.scheme"] = request.url.split(":", 1)[0]!;
     // Deno exports the span's own field for it empty.
     if (traceState !== undefined) attributes["w3c.tracestate"] = traceState.serialize();
-    const name = `${this.labels.method} ${this.labels.route}`;
+    const name = rpc?.name ?? `${this.labels.method} ${this.labels.route}`;
     return this.#tracer.startSpan(name, { kind: SpanKind.SERVER, attributes }, context);
   }
 
   /** Notes that a request has its response. */
-  end({ caller, startMs, span }: Observation, status: number, revision: number | string = 0): void {
+  end(observation: Observation, status: number, revision: number | string = 0): void {
+    this.count(observation, status, revision);
+    if (status >= 500) observation.span?.setStatus({ code: SpanStatusCode.ERROR });
+    observation.span?.end();
+  }
+
+  /** Counts and logs a request, and leaves its span open. */
+  count({ caller, startMs, span }: Observation, status: number, revision: number | string): void {
     const durationMs = this.#clock.nowMs() - startMs;
     this.durations.observe(durationMs);
     this.counts.set(status, (this.counts.get(status) ?? 0) + 1);
@@ -117,8 +140,7 @@ export class RouteMonitor {
       durationMs,
       revision: Number(revision),
     });
-    if (span === undefined) return;
-    span.setAttributes({
+    span?.setAttributes({
       "http.request.method": this.labels.method,
       "http.route": this.labels.route,
       "http.response.status_code": status,
@@ -126,7 +148,5 @@ export class RouteMonitor {
       "raftkv.request_id": caller.requestId,
       "raftkv.revision": Number(revision),
     });
-    if (status >= 500) span.setStatus({ code: SpanStatusCode.ERROR });
-    span.end();
   }
 }

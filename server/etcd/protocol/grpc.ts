@@ -1,10 +1,12 @@
 // Serves etcd's API over gRPC.
 
+import type { Span } from "@opentelemetry/api";
 import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
 import { LARGE_CALLS_BYTES_MAX } from "../../flow/limits.ts";
 import { type ResponseWindow, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
+import { endRpcSpan } from "../../monitor/rpc_span.ts";
 import { requireToken } from "../../service/calls/service_call.ts";
 import {
   type Dispatcher,
@@ -63,6 +65,8 @@ class Exchange {
   readonly #caller: Caller;
   /** Null once the call is counted. */
   #observation: Observation | null;
+  /** Undefined if the call is not traced, or has ended. */
+  #span: Span | undefined;
   /** The work since the last pause, in bytes. */
   #workBytes = 0;
 
@@ -79,7 +83,8 @@ class Exchange {
     this.#route = route;
     this.#stream = stream;
     this.#caller = caller;
-    this.#observation = route.monitor.begin(this.#caller, stream);
+    this.#observation = route.monitor.beginRpc(this.#caller, stream);
+    this.#span = this.#observation.span;
   }
 
   /** Serves the call. Ends when that has ended or, if it may take any time, has begun. */
@@ -111,7 +116,7 @@ class Exchange {
       const sending = this.#send(response, call);
       if (sending !== null) await sending;
       this.#count(200, (response as EmptyResponse).header?.revision);
-      stream.end(null);
+      this.#end(null);
     } catch (thrown) {
       this.#fail(thrown);
     }
@@ -144,15 +149,15 @@ class Exchange {
   ): Promise<void> {
     const stream = this.#stream;
     this.#count(200);
-    call.whenEnded((reason) => stream.end(reason));
+    call.whenEnded((reason) => this.#end(reason));
     try {
       const result = method(request, call);
       for await (const response of this.#route.kind === "waiting" ? [result] : result) {
         await this.#send(response);
-        if (stream.failure !== null) return;
+        if (stream.failure !== null) break;
         if (this.#mustPause(0)) await this.#scheduler.pause("prompt");
       }
-      stream.end(null);
+      this.#end(null);
     } catch (thrown) {
       this.#fail(thrown);
     }
@@ -236,13 +241,21 @@ class Exchange {
   #fail(thrown: unknown): GrpcError {
     const error = this.#dispatcher.errorOf(thrown, this.#caller);
     this.#count(httpStatusOf(error.code));
-    this.#stream.end(error);
+    this.#end(error);
     return error;
+  }
+
+  /** Ends the call and its span. If the stream has ended before, the span has that status. */
+  #end(failure: GrpcError | null): void {
+    const code = (this.#stream.failure ?? failure)?.code ?? STATUS.ok;
+    if (this.#span !== undefined) endRpcSpan(this.#span, code);
+    this.#span = undefined;
+    this.#stream.end(failure);
   }
 
   #count(status: number, revision: number | bigint = 0): void {
     if (this.#observation === null) return;
-    this.#route.monitor.end(this.#observation, status, Number(revision));
+    this.#route.monitor.count(this.#observation, status, Number(revision));
     this.#observation = null;
   }
 }
