@@ -65,16 +65,19 @@ function copyMembers(): URL {
   return copy;
 }
 
-/** Fails if the package of one of the folders lists what is no part of it, or nothing. */
+/** Fails if the package of one of the folders lists what is no part of it, or lacks its code or licence. */
 async function publish(cwd: URL, folders: readonly string[]): Promise<void> {
   const args = ["publish", "--dry-run", "--allow-dirty"];
   const { code, stdout, stderr } = await run(Deno.execPath(), args, { cwd });
   const said = stdout + stderr;
   const files = filesListed(said, cwd);
   const strays = straysOf(files);
-  const hasAll = folders.every((folder) => files.includes(`${folder}mod.ts`));
-  if (code === 0 && hasAll && strays.length === 0) return;
-  console.error(strays.length > 0 ? `No part of a package: ${strays.join(", ")}` : said);
+  const missing = folders.flatMap((folder) => [`${folder}mod.ts`, `${folder}LICENSE`])
+    .filter((file) => !files.includes(file));
+  if (strays.length > 0) console.error(`No part of a package: ${strays.join(", ")}`);
+  else if (code !== 0) console.error(said);
+  else if (missing.length > 0) console.error(`Missing from a package: ${missing.join(", ")}`);
+  else return;
   Deno.exit(1);
 }
 

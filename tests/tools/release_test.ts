@@ -32,6 +32,16 @@ Deno.test("planRelease rejects packages with differing versions or unpinned impo
   assertThrows(() => planRelease(changed("deno.json", { imports: {} })), RangeError, "the import");
 });
 
+Deno.test("planRelease rejects a package whose licence text is missing or differs from the root's", () => {
+  for (const { folder } of planRelease(TREE).slice(0, -1)) {
+    const path = `${folder}LICENSE`;
+    const tree = new Map(TREE).set(path, "Another licence");
+    assertThrows(() => planRelease(tree), RangeError, path);
+    tree.delete(path);
+    assertThrows(() => planRelease(tree), RangeError, path);
+  }
+});
+
 /** The tree before a release, whichever was the last. */
 const UNRELEASED: ReadonlyMap<string, string> = new Map([
   ...TREE,
@@ -54,6 +64,17 @@ Deno.test("preparing a release updates the version everywhere and is idempotent"
   assertEquals(PREPARED.get("sim/README.md"), "# Sim\n\nInstall it.\n");
   assertEquals(PREPARED.get("CHANGELOG.md")?.match(/^## .*/gm), ["## 98.7.6", "## 0.0.1"]);
   assertEquals(changesFor(PREPARED, "98.7.6").size, 0);
+});
+
+Deno.test("the steps of a release name each file that is still outdated after the first one is prepared", () => {
+  const outdated =
+    /after a release|had no release|not run on GitHub|binary is untested|example\.invalid/;
+  const steps = TREE.get("tools/release/main.ts")!.split("\nimport ")[0]!;
+  const unnamed = [...PREPARED].filter(([path, text]) =>
+    /\.(?:md|yaml)$/.test(path) && outdated.test(text.replaceAll(/\s+/g, " ")) &&
+    !steps.includes(path)
+  );
+  assertEquals(unnamed.map(([path]) => path), []);
 });
 
 Deno.test("requirePrepared rejects a README that says not published or a changelog that says Unreleased", () => {

@@ -11,6 +11,18 @@
 //    Move the names in tests/compat/promised/unreleased/ to the release's folder, and list its
 //    flags there in command_lines.txt. Failing tests then ask for the remaining records.
 //
+// The first release needs more:
+//
+// - In step 2, `--prepare` removes the paragraphs that say "not published". Do the rest by hand:
+//   - In deploy/kubernetes.yaml, replace `example.invalid/raftkv` with the repository's variable
+//     IMAGE. Later releases raise its tag if that name ends in `raftkv`. In docs/containers.md,
+//     remove the step that builds and pushes an image for Kubernetes.
+//   - Rewrite "has had no release" in docs/guarantees.md and tests/methods/compatibility.md.
+// - After step 3, the new image on GHCR is private, even if the repository is public. Make it public
+//   in the settings of its package, and check that `docker pull` works without a login.
+// - The workflows have then run, and with them the binary for Linux x86-64. Correct "have not run on
+//   GitHub" in CONTRIBUTING.md, and "binary is untested" in README.md and docs/installation.md.
+//
 // A registry shows the README of each package, so those have no relative links. That of
 // `@raftkv/raftkv` is in tools/release/.
 

@@ -15,7 +15,8 @@ export interface Package {
  * Returns the packages, each after those that it imports.
  *
  * @throws {RangeError} if versions differ, or the root does not pin a member: `deno publish` would
- * then write a range, and a later release could change a program that has pinned this one.
+ * then write a range, and a later release could change a program that has pinned this one. Also if
+ * a member lacks a copy of the licence: Deno adds none to a package that has a `license` field.
  */
 export function planRelease(tree: Tree): Package[] {
   const read = (path: string) => JSON.parse(tree.get(path) ?? "{}");
@@ -28,6 +29,9 @@ export function planRelease(tree: Tree): Package[] {
     if (publish === false) continue;
     expect(`the version of ${name}`, [version, root.version]);
     expect(`the import of ${name} in deno.json`, [root.imports[name], `jsr:${name}@${version}`]);
+    if (tree.get(`${folder}LICENSE`) !== tree.get("LICENSE")) {
+      throw new RangeError(`Cannot release: ${folder}LICENSE is not a copy of LICENSE`);
+    }
     members.set(name, { name, version, folder });
   }
 

@@ -38,6 +38,8 @@ Deno.test(
           .json();
         const packages = Object.keys(manifest).filter((path) => path.endsWith("/deno.json"));
         assertEquals(packages, ["/deno.json"], `${name} contains another package`);
+        const license = await (await fetch(`${jsr.url}@raftkv/${name}/${version}/LICENSE`)).text();
+        assertEquals(license, await Deno.readTextFile(new URL("LICENSE", ROOT)), name);
         const readme = await (await fetch(`${jsr.url}@raftkv/${name}/${version}/README.md`)).text();
         assert(readme.startsWith(`# @raftkv/${name}\n`), `${name} has no README of its own`);
         assert(!readme.includes("not published"), name);
