@@ -185,12 +185,20 @@ async function startWith<Started>(
     // Even without a listener: this also rewords the error with which `finished` rejects.
     const reworded = wording.ofEvent(event);
     const [warning, present] = [warnings.of(reworded), listeners()];
-    if (warning !== null && present.length === 0) console.warn(warning);
+    if (warning !== null && present.length === 0) warn(warning);
     for (const onEvent of present) onEvent(reworded);
   };
   try {
     return await start({ opensPort, onEvent: report });
   } catch (error) {
     throw wording.ofError(error);
+  }
+}
+
+function warn(text: string): void {
+  try {
+    console.warn(text);
+  } catch {
+    // Test setups often make `console.warn` throw. The error would end the node that reports the event.
   }
 }

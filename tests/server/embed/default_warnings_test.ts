@@ -4,10 +4,12 @@ import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeEvent } from "@raftkv/server";
 import { DefaultWarnings, ERRORS_MAX, QUIET_MS } from "../../../server/embed/default_warnings.ts";
 import { Wording } from "../../../server/embed/wording.ts";
+import { run } from "../../../tools/run.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { Program } from "../../support/harness/program.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
+import { heavy } from "../../support/heavy.ts";
 import { slow } from "../../support/needs.ts";
 
 const MEMORY = { usedBytes: 7 << 20, quotaBytes: 8 << 20 };
@@ -127,3 +129,31 @@ Deno.test(
     assertEquals(places.sort(), ["loud-native", "loud-shared"]);
   },
 );
+
+const THROWING = `
+  import { RaftKV } from "@raftkv/raftkv";
+  const { promise: warned, resolve } = Promise.withResolvers();
+  console.warn = (text) => {
+    resolve();
+    throw new Error(text);
+  };
+  await using kv = await RaftKV.open({ quotaBytes: "1MiB", timeoutMs: 60_000 });
+  const timer = setInterval(() => {}, 1_000);
+  for (let at = 0; at < 100; at++) await kv.put(String(at), "x".repeat(9_000));
+  await warned;
+  console.log((await kv.get("0")).value.length);
+  clearInterval(timer);
+`;
+
+Deno.test("an embedded store keeps running if console.warn throws", heavy, async () => {
+  using directory = new TemporaryDirectory();
+  const args = [
+    "run",
+    "-qA",
+    "--config",
+    `${CHECKOUT}deno.json`,
+    directory.write("a.js", THROWING),
+  ];
+  const { code, stdout, stderr } = await run(Deno.execPath(), args, { env: { NO_COLOR: "1" } });
+  assertEquals([code, stdout, stderr], [0, "9000\n", ""]);
+});
