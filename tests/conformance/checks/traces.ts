@@ -42,11 +42,16 @@ async function assertParents(
         new Set(spans.map(({ name, parentId }) => `${name} under ${parentId}`)),
         new Set(
           transport.pathOf(call, size).routes
-            .map((route) => `${route} under ${isChild ? callerId : null}`),
+            .map((route) => `${spanNameOf(route)} under ${isChild ? callerId : null}`),
         ),
         `The spans of ${name}`,
       );
     }
   }
   assertTransportUsed(stage);
+}
+
+/** The span of a gRPC call is named after its method, and any other after its route. */
+function spanNameOf(route: string): string {
+  return route.replace(/^POST \/(?=etcdserverpb\.)/, "");
 }
