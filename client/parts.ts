@@ -12,7 +12,7 @@ import { reporterOf } from "./request/reporter.ts";
 import { Requester, type RequesterContext } from "./request/requester.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import { transportOf } from "./runtime/transport.ts";
-import { systemTimers } from "./time/timers.ts";
+import { systemTimers, type Timers } from "./time/timers.ts";
 
 /** The parts of one client. */
 export interface ClientParts {
@@ -29,13 +29,14 @@ export interface ClientParts {
 /**
  * Creates the parts of a client. They connect at the first request.
  *
- * @param options `direct` and `inOrder` are not published: only an embedded node gives them.
+ * @param options `direct`, `inOrder` and `alarms` are not published: only an embedded node gives them.
  * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
  */
 export function createParts(
   options: ConnectOptions<TokenSource> & {
     readonly direct?: DirectChannel;
     readonly inOrder?: InOrder;
+    readonly alarms?: Timers;
   },
   { needsFetch, ...own }:
     & Pick<RequesterContext, "closed" | "attemptStepMs">
@@ -58,7 +59,7 @@ export function createParts(
     mayBeProxy: (endpoint) => endpoints.proxyUrls.includes(endpoint),
     onAnnounced: (endpoint, from) => void discovery.onResponse(endpoint, from),
   });
-  const { direct, inOrder } = options;
+  const { direct, inOrder, alarms } = options;
   const send: SendRequest = typeof direct !== "function"
     ? connections.send
     : async (endpoint, attempt) =>
@@ -70,7 +71,7 @@ export function createParts(
     isLearning,
     mayReach: transport.mayReach,
   });
-  const context = { ...shared, ...reporter, random, discovery, timeoutMs, token, inOrder };
+  const context = { ...shared, ...reporter, random, discovery, timeoutMs, token, inOrder, alarms };
   return {
     context,
     connections,

@@ -6,5 +6,6 @@
  */
 
 export { activeTraceHeaders } from "./monitor/route_monitor.ts";
-export { type OwnWrites, SHORT_RESPONSE_LENGTH_MAX } from "./node/direct_calls.ts";
+export { SHORT_RESPONSE_LENGTH_MAX } from "./node/direct_calls.ts";
 export { startEmbeddedNode, type StoreNode } from "./node/start_node.ts";
+export type { WhenProposed } from "./service/requests/proposal_listeners.ts";

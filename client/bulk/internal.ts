@@ -7,4 +7,4 @@
 
 export { ROLLBACK_BATCH, type Write } from "./apply_rollback.ts";
 export { Batch, batchesOf, batchesOfStream, type BatchLimits } from "./batch.ts";
-export { bytesOf, compareKeys, mergeByKey } from "./key_order.ts";
+export { compareKeys, mergeByKey } from "./key_order.ts";

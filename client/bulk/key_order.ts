@@ -26,7 +26,7 @@ export async function* mergeByKey<T extends { readonly key: string }>(
 }
 
 /** Returns a key with one character for each byte. */
-export function bytesOf(key: string): string {
+function bytesOf(key: string): string {
   return key.replace(
     /\P{ASCII}/gu,
     (character) =>

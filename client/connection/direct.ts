@@ -8,12 +8,7 @@ import { type FailureBody, type OperationName, specOf } from "@raftkv/core/api";
 import type { StoreIdentity } from "@raftkv/core/identity/internal";
 import type { RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
-import {
-  isMessage,
-  locationsOf,
-  messageFieldsOf,
-  type OperationRequest,
-} from "../wire/operation.ts";
+import { isMessage, locationsOf, messageFieldsOf } from "../wire/operation.ts";
 import { messageText } from "../wire/raw_json.ts";
 import { parseJson } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
@@ -26,6 +21,8 @@ import {
   serverMsOf,
   silence,
 } from "./attempt.ts";
+
+export { systemTimers } from "../time/timers.ts";
 
 /** Passes a request to the node. Resolves to null if that declines it. */
 export type SendDirect = (request: {
@@ -44,57 +41,50 @@ export type DirectChannel = (
   client: { readonly token: AccessToken; readonly timers: Timers },
 ) => Promise<AttemptResult | null> | null;
 
-/** A write that has just started. */
-export interface OrderedWrite<T> {
-  readonly call: OperationRequest;
-  readonly scope: RequestScope;
-  /** Its approximate length in characters. */
-  readonly length: number;
-  /** Whether it will wait for a watch or a session, so that later writes may take sequence numbers first. */
-  readonly isDelayed: boolean;
-  /** Sends it, with retries. */
-  readonly send: (onAttempt?: OperationRequest["onAttempt"]) => Promise<T>;
-}
+/** Takes the sequence number of a write. */
+export type OnSequence = (
+  write: { readonly session: string; readonly sequence: number; readonly idempotencyKey: string },
+) => void;
 
-/** The option `inOrder` of a client. It calls `send` once the write may go on, or its time is over. */
-export type InOrder = <T>(write: OrderedWrite<T>) => Promise<T>;
+/**
+ * The option `inOrder` of a client, which gets each write as it starts. It calls `send` once the write may
+ * go on, or its time is over. `send` retries the write, and calls back when it has its first sequence number.
+ */
+export type InOrder = <T>(
+  scope: RequestScope,
+  send: (onSequence: OnSequence) => Promise<T>,
+) => Promise<T>;
 
 /** Returns the option `direct` of a client. */
 export function directChannel(send: SendDirect): DirectChannel {
   return (attempt, { token, timers }) => {
     const { operation, signal, store = {} } = attempt;
-    const turn = operation.onAttempt?.(operation.fields.idempotencyKey as string);
-    if (!isMessage(operation) || attempt.request === "admin" || signal.aborted) return null;
+    // The node decides whether a write of Deno KV is too large.
+    const isOffered = isMessage(operation) || operation.op === "atomicWrite";
+    if (!isOffered || attempt.request === "admin" || signal.aborted) return null;
     return new Promise((resolve, reject) => {
-      let sentMs: number | undefined;
-      // A connection reports an aborted attempt as not sent.
-      const onAbort = () =>
-        resolve(sentMs === undefined ? null : noResponse(silence(timers.nowMs() - sentMs)));
+      const sentMs = timers.nowMs();
+      const onAbort = () => resolve(noResponse(silence(timers.nowMs() - sentMs)));
       signal.addEventListener("abort", onAbort);
-      const begin = () => {
-        sentMs = timers.nowMs();
-        const { fields, body } = partsOf(attempt);
-        send({ op: operation.op, fields, body, token: token.current, store }).then((response) => {
-          if (response === null) return resolve(null);
-          const { content, from } = response;
-          resolve(
-            typeof content === "string"
-              ? messageSuccessOf(operation, { body: parseJson(content), from })
-              : { kind: "failure", failure: { ...content, kind: "responded" }, from },
-          );
-        }).catch(reject);
-      };
-      if (turn) turn.then(() => signal.aborted || begin()).catch(reject);
-      else begin();
+      const { fields, body } = partsOf(attempt);
+      send({ op: operation.op, fields, body, token: token.current, store }).then((response) => {
+        if (response === null) return resolve(null);
+        const { content, from } = response;
+        resolve(
+          typeof content === "string"
+            ? messageSuccessOf(operation, { body: parseJson(content), from })
+            : { kind: "failure", failure: { ...content, kind: "responded" }, from },
+        );
+      }).catch(reject);
     });
   };
 }
 
 /** Divides the fields as HTTP does. */
 function partsOf(attempt: Attempt): Pick<Parameters<SendDirect>[0], "fields" | "body"> {
-  const { op } = attempt.operation;
-  const all = messageFieldsOf(attempt.operation, serverMsOf(attempt));
-  const fields: Record<string, unknown> = {};
+  const { op, fields: given, message } = attempt.operation;
+  const all = messageFieldsOf({ op, fields: given }, serverMsOf(attempt));
+  const fields: Record<string, unknown> = message === undefined ? {} : { message };
   const inBody: Record<string, unknown> = {};
   for (const name of Object.keys(all)) {
     if (all[name] === undefined) continue;

@@ -34,8 +34,6 @@ export interface ClientUse {
   readonly client: KvConnectClient;
   /** Identifies the handle to a client that is shared. */
   readonly caller?: object;
-  /** Whether later writes wait while a write reads its `Blob`, as those of an embedded store do. */
-  readonly keepsOrder?: boolean;
   /** Ends this use of the client. It is called once. */
   readonly release: () => Promise<void>;
 }
@@ -51,22 +49,18 @@ export class Connection {
   readonly obstacle: () => Error | undefined;
   readonly #client: KvConnectClient;
   readonly #caller: object | undefined;
-  readonly #keepsOrder: boolean;
   readonly #name: string;
   readonly #release: () => Promise<void>;
   readonly #closed = new AbortController();
-  /** Resolves when the writes that read a `Blob`, and those behind them, have gone to the client. */
-  #backlog: Promise<void> | undefined;
   #released: Promise<void> | undefined;
 
-  constructor({ client, caller, keepsOrder = false, release }: ClientUse, name: string) {
+  constructor({ client, caller, release }: ClientUse, name: string) {
     this.timers = client.timers;
     this.random = client.random;
     this.dateMs = () => client.timers.dateMs?.() ?? Date.now();
     this.obstacle = () => client.obstacle;
     this.#client = client;
     this.#caller = caller;
-    this.#keepsOrder = keepsOrder;
     this.#name = name;
     this.#release = release;
   }
@@ -82,26 +76,19 @@ export class Connection {
     return SNAPSHOT_READ_OUTPUT.decode(await withTypeErrors(response)).ranges ?? [];
   }
 
-  /** Applies a write at most once. It is a promise while a `Blob` in one of its values is being read. */
-  write(write: AtomicWrite | Promise<AtomicWrite>): Promise<AtomicWriteOutput> {
-    if (!(write instanceof Promise) && this.#backlog === undefined) return this.#send(write);
-    const sent = Promise.all([write, this.#backlog])
-      .then(([ready]) => ({ output: this.#send(ready) }));
-    if (this.#keepsOrder) {
-      const backlog = this.#backlog = Promise.allSettled([this.#backlog, sent]).then(() => {
-        if (this.#backlog === backlog) this.#backlog = undefined;
-      });
-    }
-    return sent.then(({ output }) => output);
-  }
-
-  async #send(write: AtomicWrite): Promise<AtomicWriteOutput> {
+  /**
+   * Applies a write at most once. It is a promise while a `Blob` in one of its values is being read.
+   *
+   * @param options With `skipsQueue`, it does not wait behind the program's backlog of writes.
+   */
+  async write(
+    write: AtomicWrite | Promise<AtomicWrite>,
+    { skipsQueue }: { readonly skipsQueue?: boolean } = {},
+  ): Promise<AtomicWriteOutput> {
     this.#closed.signal.throwIfAborted();
-    const message = ATOMIC_WRITE.encode(write);
-    const response = this.#client.write(this.#name, message, {
-      caller: this.#caller,
-      decoded: write,
-    });
+    const encode = (ready: AtomicWrite) => ATOMIC_WRITE.encode(ready);
+    const message = write instanceof Promise ? write.then(encode) : encode(write);
+    const response = this.#client.write(this.#name, message, { caller: this.#caller, skipsQueue });
     return ATOMIC_WRITE_OUTPUT.decode(await withTypeErrors(response));
   }
 

@@ -28,7 +28,7 @@ export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
     const { database = "default" } = options;
     resolve(openHandle(database, () => {
       const client = new KvConnectClient(options);
-      return { client, keepsOrder: "inOrder" in options, release: () => client.close() };
+      return { client, release: () => client.close() };
     }));
   });
 }

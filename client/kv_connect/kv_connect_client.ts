@@ -133,22 +133,37 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   /**
-   * Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. `caller` works as for a read. Only the
-   * client of an embedded store needs `decoded`, which is the write before its encoding.
+   * Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. A message that is still being encoded
+   * may be a promise, and keeps its place in the queue.
    */
   write(
     database: string,
-    message: Uint8Array,
-    { caller, decoded }: { readonly caller?: object | undefined; readonly decoded?: unknown } = {},
+    message: Uint8Array | Promise<Uint8Array>,
+    { caller, skipsQueue }: {
+      /** Works as for a read. */
+      readonly caller?: object | undefined;
+      /**
+       * Whether it overtakes the writes that wait for one of the 64 slots, as the renewal of a claim
+       * must. The caller sends one such write at a time.
+       */
+      readonly skipsQueue?: boolean | undefined;
+      /** @deprecated It is ignored. */
+      readonly decoded?: unknown;
+    } = {},
   ): Promise<Uint8Array> {
-    const call = { op: "atomicWrite", fields: { database }, message, prefer: "leader" } as const;
-    const isSmall = message.length <= MESSAGE_BYTES_MAX;
-    return this.#limit(
-      "writes",
-      caller,
-      (timeoutMs) =>
-        this.#requester.write({ ...call, decoded, isSmall, check: isBytes }, { timeoutMs }),
-    );
+    const callOf = (message: Uint8Array): Call<Uint8Array> => ({
+      op: "atomicWrite",
+      fields: { database },
+      message,
+      prefer: "leader",
+      isSmall: message.length <= MESSAGE_BYTES_MAX,
+      check: isBytes,
+    });
+    const call = message instanceof Promise ? message.then(callOf) : callOf(message);
+    // The caller gets this error when the write's turn comes.
+    if (call instanceof Promise) call.catch(() => {});
+    const send = (timeoutMs: number) => this.#requester.write(call, { timeoutMs });
+    return skipsQueue ? send(this.#timeoutMs) : this.#limit("writes", caller, send);
   }
 
   /**

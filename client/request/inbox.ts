@@ -56,10 +56,7 @@ export class Inbox<Event> {
   async take(): Promise<Event | "due" | "deadline"> {
     const { signal } = this.#scope;
     if (this.#events.length === 0 && !signal.aborted) {
-      await new Promise<void>((resolve) =>
-        signal.addEventListener("abort", this.#wake = () => resolve())
-      );
-      signal.removeEventListener("abort", this.#wake);
+      await new Promise<void>((resolve) => this.#scope.onAbort = this.#wake = resolve);
     }
     signal.throwIfAborted();
     return this.#events.shift()!;

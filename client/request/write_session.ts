@@ -18,6 +18,7 @@ export const SESSION_LENGTH_MAX: number = 4_000_000;
 export interface SessionSequence {
   /** The session it belongs to. */
   readonly session: string;
+  readonly sequence: number;
   /** The value of the `Idempotency-Key` header. */
   readonly idempotencyKey: string;
   /** Frees the sequence number's slot for another write. */
@@ -44,11 +45,6 @@ export class WriteSession {
   #current: OpenSession | null = null;
   #opening: Promise<void> | null = null;
   readonly #waiters: Waiter[] = [];
-
-  /** Whether a session is open. Writes then get their numbers in the order in which they ask. */
-  get isOpen(): boolean {
-    return !!this.#current;
-  }
 
   /**
    * Waits for a sequence number, and opens a session first if there is none. Concurrent writes
@@ -145,6 +141,7 @@ export class WriteSession {
     session.length += length;
     return {
       session: session.id,
+      sequence,
       idempotencyKey: `${session.id}/${sequence}`,
       release: () => {
         if (session.pending.delete(sequence)) session.length -= length;

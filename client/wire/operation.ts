@@ -25,10 +25,6 @@ export interface OperationRequest {
   readonly fields: OperationFields;
   /** The encoded request of an operation of KV Connect. */
   readonly message?: Uint8Array;
-  /** That request before its encoding, if it is a write. An embedded store orders writes by their keys. */
-  readonly decoded?: unknown;
-  /** Called before each attempt of an embedded store's write. The attempt waits for the result. */
-  readonly onAttempt?: ((idempotencyKey: string) => Promise<void> | null) | undefined;
   /** Whether that request is small enough for a WebSocket, and its response probably is too. */
   readonly isSmall?: boolean;
 }

@@ -1,35 +1,67 @@
 // Carries the requests of a program to its own node, without a connection.
 
-import type { Fetch } from "@raftkv/client";
-import { type DirectChannel, directChannel, type InOrder } from "@raftkv/client/direct/internal";
+import type { Fetch, Timers } from "@raftkv/client";
+import {
+  type DirectChannel,
+  directChannel,
+  type InOrder,
+  systemTimers,
+} from "@raftkv/client/direct/internal";
 import { type FailureBody, FAILURES } from "@raftkv/core/api";
 import {
   activeTraceHeaders,
   SHORT_RESPONSE_LENGTH_MAX,
   type StoreNode,
 } from "@raftkv/server/embedded/internal";
+import { deferredTimers } from "./deferred_timers.ts";
 import type { Wording } from "./wording.ts";
-import { writeOrder } from "./write_order.ts";
+import { WriteOrder } from "./write_order.ts";
 
 /** The options with which a node's own client reaches it. */
 export interface OwnTransport {
   readonly direct: DirectChannel;
   readonly inOrder: InOrder;
+  readonly alarms: Timers;
   readonly fetch: Fetch;
   readonly fetchOnce: Fetch;
 }
 
 /** Returns the options for one handle. A request that the node declines directly goes to its Hono app. */
-export function ownTransport(node: StoreNode, wording: Wording): OwnTransport {
-  const fetch = ownFetch(node, wording);
+export function ownTransport(
+  node: StoreNode,
+  wording: Wording,
+  timers: Timers = systemTimers,
+): OwnTransport {
+  const alarms = deferredTimers(timers);
+  const order = new WriteOrder(node.api.whenProposed!, alarms);
+  const fetch = inOrderOf(order, ownFetch(node, wording));
   const direct = directChannel(async (request) => {
-    const response = await node.api.sendDirect?.(request) ?? null;
+    const { idempotencyKey } = request.fields;
+    const call = node.api.sendDirect!(request, { isOrdered: order.isFirst(idempotencyKey) });
+    order.holdDuring(idempotencyKey, call);
+    const response = await call;
     if (response === null || typeof response.content === "string") return response;
     const { content, from } = response;
     if (!hasAdvice(FAILURES[content.code].status)) return response;
     return { content: { ...content, message: wording.ofText(content.message) }, from };
   });
-  return { direct, inOrder: writeOrder(node.api.ownWrites!), fetch, fetchOnce: fetch };
+  return { direct, inOrder: order.inOrder, alarms, fetch, fetchOnce: fetch };
+}
+
+/** Returns a `fetch` whose writes keep their place while the node works on them, but reject on an abort. */
+function inOrderOf(order: WriteOrder, fetch: Fetch): Fetch {
+  return (url, init) => {
+    const idempotencyKey = (init.headers as Record<string, string>)["idempotency-key"];
+    const { signal } = init;
+    if (idempotencyKey === undefined || !signal) return fetch(url, init);
+    return new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      signal.addEventListener("abort", () => reject(signal.reason));
+      const call = fetch(url, init);
+      order.holdDuring(idempotencyKey, call);
+      call.then(resolve, reject);
+    });
+  };
 }
 
 /**

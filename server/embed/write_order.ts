@@ -1,84 +1,106 @@
-// Keeps the order of one handle's writes whose keys or ranges overlap.
+// Makes the writes of one embedded handle take effect in the order in which they were started.
 //
-// Writes take different ways through a node. A large one is parsed in slices and may wait for memory, a
-// costly one waits in the write queue, and any may wait for a leader or for a newer cluster version. So a
-// write reaches the node only when the replica has taken all earlier writes that it overlaps, or those
-// have failed. It does not wait for their commit, so writes to one key still share a batch.
+// Writes take different paths through a node. A large one is parsed in slices and may wait for memory, a
+// costly one waits in the write queue, and any may wait for a newer cluster version. So a handle sends a
+// write only when the replica has taken the one before it, or that one has failed. It does not wait for the
+// commit, so writes still share batches and syncs.
 //
-// 1. The replica normally takes a small write at once. Comparing its keys with those of the others would
-//    cost more than it could save, so small writes form a single line. Each waits for its turn just
-//    before it calls the node, where its attempt already has a timer.
-// 2. Any other write waits for that line, and for the other writes that it overlaps. It does so before it
-//    takes a sequence number of the session, which an earlier write may still need. While such a write
-//    is pending, small ones follow this rule too.
-//
-// If a write is taken for small by mistake, unrelated writes may wait for it, but the order holds.
+// A write waits here before it takes a sequence number, since an earlier write may need the last free one.
 
-import type { InOrder, OrderedWrite } from "@raftkv/client/direct/internal";
-import type { OwnWrites } from "@raftkv/server/embedded/internal";
-import { PendingFootprints } from "./pending_footprints.ts";
-import { footprintOf, isSmall } from "./write_footprint.ts";
-import { WriteLine } from "./write_line.ts";
+import type { Timers } from "@raftkv/client";
+import type { InOrder } from "@raftkv/client/direct/internal";
+import type { WhenProposed } from "@raftkv/server/embedded/internal";
 
-/** Returns the option `inOrder` for one client. */
-export function writeOrder({ whenProposed }: OwnWrites): InOrder {
-  const line = new WriteLine();
-  const pending = new PendingFootprints();
-
-  async function sendInLine<T>({ send }: OrderedWrite<T>): Promise<T> {
-    const place = line.enter();
-    let cancel: (() => void) | undefined;
-    try {
-      return await send((idempotencyKey) => {
-        cancel ??= whenProposed(idempotencyKey, () => line.leave(place));
-        return line.turnOf(place);
-      });
-    } finally {
-      cancel?.();
-      line.leave(place);
-    }
-  }
-
-  async function sendAfterOverlapping<T>({ call, scope, send }: OrderedWrite<T>): Promise<T> {
-    const footprint = footprintOf(call);
-    if (footprint.keys.size === 0 && footprint.ranges.length === 0) return await send();
-    const { promise: taken, resolve: onTaken } = Promise.withResolvers<void>();
-    const earlier = [pending.add(footprint, taken), line.whenClear() ?? []].flat();
-    let cancel: (() => void) | undefined;
-    try {
-      // Without time left, `send` rejects before it has sent anything.
-      if (earlier.length > 0) await waitWithin(scope, Promise.all(earlier));
-      return await send((idempotencyKey) => {
-        cancel ??= whenProposed(idempotencyKey, onTaken);
-        return null;
-      });
-    } finally {
-      cancel?.();
-      onTaken();
-    }
-  }
-
-  return (write) =>
-    pending.isEmpty && !write.isDelayed && isSmall(write.call, write.length)
-      ? sendInLine(write)
-      : sendAfterOverlapping(write);
+/** The place of a write in the queue. */
+interface Place {
+  previous: Place | null;
+  next: Place | null;
+  /** The request and those of its calls to the node that have not ended; 0 once the place is left. */
+  holders: number;
+  idempotencyKey: string | null;
+  wake: (() => void) | null;
+  unlisten: (() => void) | null;
 }
 
-/**
- * Waits for a promise until the request has no time left. This costs a fraction of `RequestScope.waitFor`,
- * which is made for promises that many requests share.
- */
-async function waitWithin(
-  scope: OrderedWrite<unknown>["scope"],
-  promise: Promise<unknown>,
-): Promise<void> {
-  let isWaiting = true;
-  const ready = promise.then(() => isWaiting = false);
-  while (isWaiting && scope.remainingMs > 0) {
-    await scope.limit(scope.remainingMs, (signal) =>
-      new Promise((resolve) => {
-        void ready.then(resolve);
-        signal.addEventListener("abort", resolve);
-      }));
+/** The writes of one handle that the replica has not taken yet. Only the first of them is sent. */
+export class WriteOrder {
+  readonly #whenProposed: WhenProposed;
+  readonly #timers: Timers;
+  #first: Place | null = null;
+  #last: Place | null = null;
+
+  constructor(whenProposed: WhenProposed, timers: Timers) {
+    this.#whenProposed = whenProposed;
+    this.#timers = timers;
+  }
+
+  /** The option `inOrder` of the handle's client. */
+  readonly inOrder: InOrder = async (scope, send) => {
+    const place = this.#enter();
+    try {
+      // A timer may fire a little early. Without time left, `send` rejects before it has sent anything.
+      while (place !== this.#first && scope.remainingMs > 0) {
+        const woken = new Promise<void>((resolve) => scope.onAbort = place.wake = resolve);
+        const cancel = this.#timers.after(scope.remainingMs, place.wake!);
+        await woken;
+        cancel();
+        scope.signal.throwIfAborted();
+      }
+      return await send(({ session, sequence, idempotencyKey }) => {
+        const leave = () => this.#leave(place);
+        place.idempotencyKey = idempotencyKey;
+        place.unlisten = this.#whenProposed({ session: Number(session), sequence }, leave);
+      });
+    } finally {
+      this.#release(place);
+    }
+  };
+
+  /** Whether a request is the first write of the queue. A retry of a proposed write is not. */
+  isFirst(idempotencyKey: unknown): boolean {
+    return this.#first !== null && this.#first.idempotencyKey === idempotencyKey;
+  }
+
+  /**
+   * Keeps the place of the first write until its call to the node ends, even if the caller gives up
+   * sooner. The node may still propose it until then. Does nothing for any other request.
+   */
+  holdDuring(idempotencyKey: unknown, call: Promise<unknown>): void {
+    if (!this.isFirst(idempotencyKey)) return;
+    const place = this.#first!;
+    const release = () => this.#release(place);
+    place.holders++;
+    call.then(release, release);
+  }
+
+  #enter(): Place {
+    const place: Place = {
+      previous: this.#last,
+      next: null,
+      holders: 1,
+      idempotencyKey: null,
+      wake: null,
+      unlisten: null,
+    };
+    if (this.#last === null) this.#first = place;
+    else this.#last.next = place;
+    return this.#last = place;
+  }
+
+  #release(place: Place): void {
+    if (place.holders > 1) place.holders--;
+    else if (place.holders === 1) this.#leave(place);
+  }
+
+  #leave(place: Place): void {
+    const { previous, next } = place;
+    place.holders = 0;
+    place.next = null;
+    place.unlisten?.();
+    if (next === null) this.#last = previous;
+    else next.previous = previous;
+    if (previous === null) this.#first = next;
+    else previous.next = next;
+    if (previous === null) next?.wake?.();
   }
 }

@@ -3,8 +3,8 @@
 
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { ATOMIC_WRITE_OUTPUT } from "@raftkv/core/kv-connect";
-import type * as z from "zod";
-import { refuse, text, timeout } from "../operations/fields.ts";
+import * as z from "zod";
+import { refuse, rule, text, timeout } from "../operations/fields.ts";
 import { idempotencyKey, requestKeyOf } from "../operations/idempotency_key.ts";
 import { type MessageOperation, messageSchema } from "../operations/operation.ts";
 import type { ServiceResponse } from "../service/calls/service_call.ts";
@@ -14,7 +14,12 @@ import type { Databases } from "./databases.ts";
 import { READ_MS, translateRead, translateWrite, WRITE_MS } from "./requests.ts";
 import { beginRead } from "./snapshot_read.ts";
 
-const message: z.ZodType<Uint8Array> = text.transform((given, context) => {
+/** A WebSocket carries base64. The node's own program passes bytes, whose size `DirectCalls` has checked. */
+const message: z.ZodType<Uint8Array> = z.custom<string | Uint8Array>(
+  (given) => typeof given === "string" || given instanceof Uint8Array,
+  rule("must be a string"),
+).transform((given, context) => {
+  if (typeof given !== "string") return given;
   let bytes: Uint8Array;
   try {
     bytes = Uint8Array.fromBase64(given);

@@ -1,10 +1,11 @@
 // Serves the calls of the program that embeds a node, without HTTP. They pass the table of operations, as
-// the messages of a WebSocket do. Values cross as text, so program and store share none.
+// the messages of a WebSocket do. Values cross encoded, so program and store share none.
 //
 // Whatever is unusual is declined before it has any effect, and the client sends it to the Hono app. So
 // one place words the refusal of invalid fields, and one place finds memory for a large body.
 
 import { type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
+import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 import { requestIdOf } from "../auth/tokens.ts";
 import { Breaks, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
@@ -21,10 +22,16 @@ import { finishSteps, runSteps } from "../steps.ts";
  */
 export const SHORT_RESPONSE_LENGTH_MAX = 4_096;
 
+/**
+ * The largest body or Deno KV message of a write that is first in its handle's queue. A handle has only one
+ * such write, so it needs no budget. Any other call may be as large as a WebSocket's that needs none.
+ */
+export const ORDERED_BYTES_MAX = 65_536;
+
 /** A call of the program. */
 export interface DirectRequest {
   readonly op: OperationName;
-  /** The fields that HTTP has outside of the body. */
+  /** The fields that HTTP has outside of the body, and the bytes of a Deno KV `message`. */
   readonly fields: Readonly<Record<string, unknown>>;
   /** The JSON of the others. */
   readonly body: string | undefined;
@@ -47,12 +54,6 @@ export interface DirectResponse {
   };
 }
 
-/** The parts of a node with which its program keeps the order of its writes. */
-export interface OwnWrites {
-  /** Calls back when the replica takes a write of a session. Returns a function that removes the callback. */
-  readonly whenProposed: (idempotencyKey: string, callback: () => void) => () => void;
-}
-
 /** Dependencies of the calls. */
 export interface DirectCallsOptions {
   readonly operations: ReadonlyMap<string, MessageOperation>;
@@ -72,13 +73,17 @@ export class DirectCalls {
     this.#breaks = new Breaks(services.service.host.scheduler.loop);
   }
 
-  /** Executes a call. Resolves to null if it is declined. */
-  async send(request: DirectRequest): Promise<DirectResponse | null> {
+  /**
+   * Executes a call. Resolves to null if it is declined.
+   *
+   * @param options `isOrdered` marks a write for which all later writes of its handle wait.
+   */
+  async send(request: DirectRequest, { isOrdered = false } = {}): Promise<DirectResponse | null> {
     if (this.#isClosed) return null;
     this.#breaks.onBegin();
     try {
       if (this.#breaks.pending !== null) await this.#breaks.pending;
-      const call = this.#isClosed ? null : this.#parse(request);
+      const call = this.#isClosed || isTooLarge(request, isOrdered) ? null : this.#parse(request);
       if (call === null) return null;
       const response = { content: await this.#execute(call, request), from: this.#source };
       const isLong = typeof response.content === "string" &&
@@ -114,7 +119,6 @@ export class DirectCalls {
     if (fields.requestId !== undefined && requestIdOf(fields.requestId) === "") return null;
     try {
       if (body === undefined) return operation.parseCall(fields, this.#services);
-      if (body.length > SMALL_REQUEST_BYTES) return null;
       const input = new JsonInput(body);
       if (!input.readSlice()) return null;
       input.checkComplete(input.result, operation.failures);
@@ -150,6 +154,16 @@ export class DirectCalls {
       return failureBody(failure).error;
     }
   }
+}
+
+function isTooLarge({ body, fields: { message } }: DirectRequest, isOrdered: boolean): boolean {
+  const isMessage = message instanceof Uint8Array;
+  const bytesMax = isOrdered
+    ? ORDERED_BYTES_MAX
+    : isMessage
+    ? MESSAGE_BYTES_MAX
+    : SMALL_REQUEST_BYTES;
+  return (isMessage ? message.length : body?.length ?? 0) > bytesMax;
 }
 
 /** Writes a response as part of its read, which is paced. In a burst, each that waited would hold a value. */

@@ -12,7 +12,8 @@ import type { HttpRequest } from "../listener/message.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeReports } from "../service/reports/node_reports.ts";
 import type { Services } from "../service/services.ts";
-import type { DirectCalls, OwnWrites } from "./direct_calls.ts";
+import type { WhenProposed } from "../service/requests/proposal_listeners.ts";
+import type { DirectCalls } from "./direct_calls.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeResources, NodeService, NodeServiceOptions } from "./node_service.ts";
 
@@ -36,7 +37,7 @@ export interface NodeApi<Service> extends Services<Service> {
   /** Lets that program leave the slice in which the Hono app has written a long response. */
   readonly takeBreak?: DirectCalls["takeBreak"];
   /** Lets that program keep the order of its writes. */
-  readonly ownWrites?: OwnWrites;
+  readonly whenProposed?: WhenProposed;
   /** Serves a client's WebSocket. */
   readonly acceptClient: (socket: ClientSocket, request: HttpRequest) => void;
   readonly serveGrpc: GrpcHandler;

@@ -61,11 +61,9 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     ...services,
     backups,
     app,
-    sendDirect: (request) => direct.send(request),
+    sendDirect: (request, options) => direct.send(request, options),
     takeBreak: () => direct.takeBreak(),
-    ownWrites: {
-      whenProposed: (idempotencyKey, callback) => service.whenProposed(idempotencyKey, callback),
-    },
+    whenProposed: service.whenProposed,
     acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
     serveGrpc: lazyGrpcHandler(etcd),
     parts: [

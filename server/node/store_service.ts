@@ -12,6 +12,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { ConsistentReads } from "../service/requests/consistent_reads.ts";
 import type { Callbacks, CallOptions, ReadConsistency, StoreService } from "../service/services.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
+import type { WhenProposed } from "../service/requests/proposal_listeners.ts";
 import { Proposer } from "../service/requests/proposer.ts";
 import { type LeaseTerm, Renewals } from "../service/requests/renewals.ts";
 import { RevisionFeed } from "../service/watches/revision_feed.ts";
@@ -115,9 +116,9 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
     this.#proposer.propose(command, options, callbacks);
   }
 
-  /** Calls back when the replica takes a write of a session. Returns a function that removes the callback. */
-  whenProposed(idempotencyKey: string, callback: () => void): () => void {
-    return this.#proposer.listeners.add(idempotencyKey, callback);
+  /** Lets the node's own program keep the order of its writes. */
+  get whenProposed(): WhenProposed {
+    return this.#proposer.listeners.add;
   }
 
   readThen(

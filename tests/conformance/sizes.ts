@@ -11,18 +11,21 @@ import {
   UNRESERVED_BYTES,
 } from "../../server/flow/limits.ts";
 import { WINDOW_BYTES } from "../../server/flow/response_windows.ts";
+import { ORDERED_BYTES_MAX } from "../../server/node/direct_calls.ts";
 
 const THRESHOLDS: readonly number[] = [
   // A costly write waits in the node's queue.
   SMALL_COST_MAX * UNIT_BYTES,
   // The translation of a message pauses between its steps.
   STEP_WORK / workOfBytes(1),
-  // A request takes memory from the budget, gRPC and Deno KV queue it, and a direct call is declined.
+  // A request takes memory from the budget, and gRPC and Deno KV queue it.
   SMALL_REQUEST_BYTES,
-  // Deno KV leaves the WebSocket and the direct path.
+  // Deno KV leaves the WebSocket.
   MESSAGE_BYTES_MAX,
   // A body needs a reservation.
   UNRESERVED_BYTES,
+  // A write of an embedded store leaves the direct path.
+  ORDERED_BYTES_MAX,
   // etcd's API sends a response in pieces.
   PIECE_BYTES,
   // A response needs a window, and Deno KV repeats the read over HTTP.

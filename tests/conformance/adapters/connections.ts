@@ -69,8 +69,8 @@ export function remoteOptions(
 export function interceptInProcess(node: RunningNode, wire: Wire): void {
   const { api } = node as StoreNode;
   const sendDirect = api.sendDirect!;
-  const interceptedSend: typeof sendDirect = async (request) => {
-    const response = await sendDirect(request);
+  const interceptedSend: typeof sendDirect = async (request, options) => {
+    const response = await sendDirect(request, options);
     const isWrite = request.op === "put" || request.op === "atomicWrite";
     if (response === null || !isWrite || !takeLoss(wire)) return response;
     // Without a connection, a result is lost if the leader changes before the node has learnt it.

@@ -5,6 +5,7 @@ import { type DenoKv, openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { MAX } from "../../../client/denokv/refusal.ts";
 import { WINDOW_BYTES } from "../../../server/flow/response_windows.ts";
+import { ORDERED_BYTES_MAX } from "../../../server/node/direct_calls.ts";
 import type { Client, Transport } from "../transport.ts";
 import { interceptInProcess, newWire, openNode, remoteOptions } from "./connections.ts";
 import { REASONS } from "./reasons.ts";
@@ -49,7 +50,7 @@ export const DENO_KV_IN_PROCESS: Transport = {
   exceptions: { separatesTraces: REASONS.notRemote },
   mayHedge: true,
   pathOf(call, valueBytes) {
-    if (call !== "get") return { routes: [HTTP_WRITE], usesHono: valueBytes > MESSAGE_BYTES_MAX };
+    if (call !== "get") return { routes: [HTTP_WRITE], usesHono: valueBytes > ORDERED_BYTES_MAX };
     const usesHono = valueBytes > WINDOW_BYTES;
     return { routes: usesHono ? [HTTP_READ, HTTP_READ] : [HTTP_READ], usesHono };
   },

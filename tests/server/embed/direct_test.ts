@@ -3,6 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, type Kv, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
+import type { StoreNode } from "@raftkv/server/internal";
 import type { NodeEvent } from "@raftkv/server";
 import { Breaks, BUSY_MS_MAX } from "../../../server/flow/breaks.ts";
 
@@ -118,4 +119,30 @@ Deno.test("Breaks pauses a caller only if it has stayed busy without yielding to
   later.splice(0).forEach((callback) => callback());
   await breaks.pending;
   assertEquals(breaks.pending, null);
+});
+
+Deno.test("a direct call may have 64 KiB only if it is the first write in its handle's queue", async () => {
+  await using kv = await RaftKV.open(PATIENT);
+  const { sendDirect } = (kv.node as StoreNode).api;
+  const common = { token: undefined, store: {} };
+  const put = (bytes: number) => {
+    const body = '{"value":1}'.padEnd(bytes);
+    return { ...common, op: "put", fields: { key: "a" }, body } as const;
+  };
+  // The node takes this message, and then reports that it is invalid.
+  const atomicWrite = (bytes: number) => {
+    const fields = { database: "default", message: new Uint8Array(bytes) };
+    return { ...common, op: "atomicWrite", fields, body: undefined } as const;
+  };
+  const limits = [
+    [put, false, 16_384],
+    [put, true, 65_536],
+    [atomicWrite, false, 32_768],
+    [atomicWrite, true, 65_536],
+  ] as const;
+  for (const [callOf, isOrdered, bytesMax] of limits) {
+    const isTaken = async (bytes: number) =>
+      await sendDirect!(callOf(bytes), { isOrdered }) !== null;
+    assertEquals([await isTaken(bytesMax), await isTaken(bytesMax + 1)], [true, false]);
+  }
 });

@@ -11,10 +11,12 @@ const commandOf = (session: number, sequence: number): Command => ({
 Deno.test("ProposalListeners calls only the listener registered for a command's session and sequence, and only once", () => {
   const listeners = new ProposalListeners();
   const called: string[] = [];
-  const [, remove] = ["7/1", "7/2"].map((key) => listeners.add(key, () => called.push(key)));
+  const [, remove] = [7, 8].map((session) =>
+    listeners.add({ session, sequence: 1 }, () => called.push(`${session}/1`))
+  );
   remove!();
-  // These have the same place in the table as 7/1, or a listener that was removed.
-  for (const other of [commandOf(7 + 2 ** 12, 1), commandOf(7, 1 + 2 ** 18), commandOf(7, 2)]) {
+  // A retry of another write of the session, another session, and a listener that was removed.
+  for (const other of [commandOf(7, 2), commandOf(7 + 2 ** 12, 1), commandOf(8, 1)]) {
     listeners.onProposed(other);
   }
   assertEquals(called, []);

@@ -2,16 +2,18 @@
 // database, which applies them in the order in which they were started.
 
 import { setImmediate } from "node:timers";
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
 import fc from "fast-check";
 import * as z from "zod";
 import { connect, type Kv, put, remove, removeAll, when } from "@raftkv/client";
 import type { DenoKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
+import type { RunningNode } from "@raftkv/server";
 import type { StoreNode } from "@raftkv/server/internal";
 import { systemTimers } from "../../../client/time/timers.ts";
 import { ownTransport } from "../../../server/embed/own_transport.ts";
 import type { Wording } from "../../../server/embed/wording.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const PATIENT = { timeoutMs: 600_000 };
@@ -36,8 +38,8 @@ interface Write {
 
 /** A store, reduced to these writes. The value of a write begins with its number. */
 interface Store {
-  /** Starts a write, and resolves to whether its check has held. */
-  write(write: Write, valueOf: (bytes: number) => string): Promise<boolean>;
+  /** Starts a write, and resolves to its position in the store's history; null if its check has failed. */
+  write(write: Write, valueOf: (bytes: number) => string): Promise<bigint | null>;
   read(key: Key): Promise<unknown>;
 }
 
@@ -67,7 +69,8 @@ function denoKvStore(kv: Pick<DenoKv, "atomic" | "get">, { isDenos = false } = {
         const value = valueOf(isDenos ? Math.min(bytes, OWN_BYTES_MAX) : bytes);
         write.set(key, value, expires ? { expireIn: HOUR_MS } : {});
       }
-      return (await write.commit()).ok;
+      const result = await write.commit();
+      return result.ok ? BigInt(`0x${result.versionstamp}`) : null;
     },
     read: async (key) => (await kv.get(key)).value,
   };
@@ -79,8 +82,8 @@ function nativeStore(kv: Kv): Store {
       const name = key.join("/");
       const lifetime = expires ? { ttl: HOUR_MS / 1_000 } : {};
       if (missing === null && cleared === null) {
-        await (bytes === null ? kv.delete(name) : kv.put(name, valueOf(bytes), lifetime));
-        return true;
+        const write = bytes === null ? kv.delete(name) : kv.put(name, valueOf(bytes), lifetime);
+        return BigInt((await write).revision);
       }
       const txn = kv.txn().if(...missing === null ? [] : [when(missing.join("/")).isMissing()]);
       // A transaction may not write a key twice, so the folder's range leaves that key out.
@@ -89,13 +92,17 @@ function nativeStore(kv: Kv): Store {
         { start: `${name}!`, end: `${cleared}0` },
       ];
       const change = bytes === null ? remove(name) : put(name, valueOf(bytes), lifetime);
-      return (await txn.then(...ranges.map((each) => removeAll(each)), change).commit()).succeeded;
+      const result = await txn.then(...ranges.map((each) => removeAll(each)), change).commit();
+      return result.succeeded ? BigInt(result.revision) : null;
     },
     read: async (key) => (await kv.get(key.join("/")))?.value ?? null,
   };
 }
 
-/** Starts all writes together. Returns their results, and the number of the write that each key has. */
+/**
+ * Starts all writes together. Returns which checks have held, the writes in the order in which they have
+ * taken effect, and the number of the write that each key has.
+ */
 async function outcomeOf(store: Store, batch: readonly Write[]): Promise<unknown> {
   const empty = { missing: null, cleared: null, bytes: null, expires: false };
   await Promise.all(KEYS.map((key) => store.write({ ...empty, key }, String)));
@@ -103,7 +110,14 @@ async function outcomeOf(store: Store, batch: readonly Write[]): Promise<unknown
     batch.map((write, at) => store.write(write, (bytes) => `${at}`.padEnd(bytes))),
   );
   const values = await Promise.all(KEYS.map((key) => store.read(key)));
-  return { results, values: values.map((value) => `${value}`.trimEnd()) };
+  // A write that changes nothing shares the revision of the one before it, and sorting is stable.
+  const order = [...results.keys()].filter((at) => results[at] !== null)
+    .sort((a, b) => Number(results[a]! - results[b]!));
+  return {
+    held: results.map((each) => each !== null),
+    order,
+    values: values.map((value) => `${value}`.trimEnd()),
+  };
 }
 
 async function compareWithDeno(store: Store): Promise<void> {
@@ -118,7 +132,7 @@ async function compareWithDeno(store: Store): Promise<void> {
 }
 
 Deno.test(
-  "concurrent writes through RaftKV.openKv have the same results and final state as on Deno.openKv",
+  "concurrent writes through RaftKV.openKv have the same results, order and final state as on Deno.openKv",
   heavy,
   async () => {
     await using kv = await RaftKV.openKv(PATIENT);
@@ -127,7 +141,7 @@ Deno.test(
 );
 
 Deno.test(
-  "concurrent writes through RaftKV.open have the same results and final state as on Deno.openKv",
+  "concurrent writes through RaftKV.open have the same results, order and final state as on Deno.openKv",
   heavy,
   async () => {
     await using kv = await RaftKV.open(PATIENT);
@@ -135,11 +149,11 @@ Deno.test(
   },
 );
 
-Deno.test("200 concurrent writes to one key commit in call order, beyond the client's limit of 64 in flight", async () => {
+Deno.test("200 concurrent writes of different keys commit in call order, beyond the client's limit of 64 in flight", async () => {
   await using kv = await RaftKV.openKv(PATIENT);
   const sizeOf = (at: number) => at % 50 === 0 ? 40_000 : 10;
   const results = await Promise.all(
-    Array.from({ length: 200 }, (_, at) => kv.set(["key"], new Uint8Array(sizeOf(at)))),
+    Array.from({ length: 200 }, (_, at) => kv.set([at], new Uint8Array(sizeOf(at)))),
   );
   const versionstamps = results.map(({ versionstamp }) => versionstamp);
   assertEquals(versionstamps, versionstamps.toSorted());
@@ -163,24 +177,113 @@ Deno.test("concurrent writes all complete in call order if the client's session 
   assertEquals(revisions, revisions.toSorted((a, b) => a - b));
 });
 
+/** Delays the next call that takes one of the two ways into a node. `ended` resolves when it has returned. */
+function holdNextCall(node: RunningNode, way: "sendDirect" | "fetch") {
+  const target = way === "fetch" ? node : (node as StoreNode).api;
+  const original = Reflect.get(target, way).bind(target);
+  const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const ended = Promise.withResolvers<unknown>();
+  Reflect.set(target, way, (...args: unknown[]) => {
+    Reflect.set(target, way, original);
+    arrived.resolve();
+    ended.resolve(released.promise.then(() => original(...args)));
+    return ended.promise;
+  });
+  return { arrived: arrived.promise, release: released.resolve, ended: ended.promise };
+}
+
+for (const [way, bytes] of [["sendDirect", 40_000], ["fetch", 300_000]] as const) {
+  for (const ending of ["is aborted", "times out"]) {
+    Deno.test(`a put of ${bytes} bytes that ${ending} inside the node rejects at once, and does not overwrite the next`, async () => {
+      await using store = await RaftKV.open(PATIENT);
+      const time = new VirtualTime();
+      await using kv = connect({
+        endpoints: [store.node.url],
+        discover: false,
+        timers: time,
+        ...PATIENT,
+        ...ownTransport(store.node as StoreNode, {} as Wording, time),
+      });
+      await kv.put("draft", "first");
+      const { arrived, release, ended } = holdNextCall(store.node, way);
+      const caller = new AbortController();
+      // The client would try again after a longer time.
+      const options = ending === "times out" ? { timeoutMs: 1 } : { signal: caller.signal };
+      const draft = kv.put("draft", "x".repeat(bytes), options);
+      await arrived;
+      caller.abort(new Error("Enough"));
+      await assertRejects(
+        () => time.run(draft),
+        Error,
+        ending === "times out" ? "Gave up" : "Enough",
+      );
+      const newer = kv.put("draft", "newer");
+      await time.settle();
+      assertEquals((await store.get("draft"))?.value, "first");
+      release();
+      await Promise.all([newer, ended]);
+      assertEquals((await store.get("draft"))?.value, "newer");
+    });
+  }
+}
+
+for (const [workers, bytes] of [[16, 500_000], [500, 2_000]] as const) {
+  Deno.test(
+    `increments beside ${workers} workers that put ${bytes} bytes wait only for earlier writes`,
+    heavy,
+    async () => {
+      await using kv = await RaftKV.open(PATIENT);
+      const revisions: Promise<number>[] = [];
+      const started = (write: Promise<{ modRevision: number }>) => {
+        revisions.push(write.then(({ modRevision }) => modRevision));
+        return write;
+      };
+      await Promise.all(Array.from({ length: workers }, async (_, worker) => {
+        for (let round = 0; round < 3; round++) {
+          void started(kv.increment("visits"));
+          await started(kv.put(`documents/${worker}`, "x".repeat(bytes)));
+        }
+      }));
+      const inOrderOfStart = await Promise.all(revisions);
+      assertEquals(inOrderOfStart, inOrderOfStart.toSorted((a, b) => a - b));
+    },
+  );
+}
+
+Deno.test("a burst of writes waits once for a watch that does not start, not once for each write", async () => {
+  await using store = await RaftKV.open(PATIENT);
+  const time = new VirtualTime();
+  await using kv = connect({
+    endpoints: [store.node.url],
+    discover: false,
+    timers: time,
+    ...PATIENT,
+    ...ownTransport(store.node as StoreNode, {} as Wording, time),
+  });
+  await kv.put("key", 0);
+  const { arrived, release } = holdNextCall(store.node, "fetch");
+  const event = kv.watch({ key: "key" })[Symbol.asyncIterator]().next();
+  await arrived;
+  const writes = [1, 2, 3].map((value) => kv.put("key", value));
+  await time.pass(1_001);
+  // The clock now stands still.
+  await Promise.all(writes);
+  release();
+  assertObjectMatch({ ...(await time.run(event)).value }, { entry: { value: 1 } });
+});
+
 Deno.test("a queued small write that is aborted before its turn is never sent to the node", async () => {
   await using kv = await RaftKV.open(PATIENT);
   await kv.put("key", "first");
-  const api = Reflect.get(kv.node, "api") as { sendDirect(request: unknown): Promise<unknown> };
-  const { sendDirect } = api;
-  const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  api.sendDirect = (request) => {
-    arrived.resolve();
-    return released.promise.then(() => sendDirect(request));
-  };
+  const { arrived, release } = holdNextCall(kv.node, "sendDirect");
   const caller = new AbortController();
   const held = kv.put("key", "held");
   const aborted = kv.put("key", "aborted", { signal: caller.signal });
-  await arrived.promise;
+  await arrived;
   await new Promise((resolve) => setImmediate(resolve));
   caller.abort(new Error("Enough"));
   await assertRejects(() => aborted, Error, "Enough");
-  released.resolve();
+  release();
   await Promise.all([held, kv.put("other", 1)]);
   assertEquals((await kv.get("key"))?.value, "held");
 });
@@ -190,6 +293,13 @@ Deno.test("a delete does not overtake a set that reads a Blob", async () => {
   await kv.set(["other"], 1);
   await Promise.all([kv.set(["key"], { file: new Blob(["text"]) }), kv.delete(["key"])]);
   assertEquals((await kv.get(["key"])).value, null);
+});
+
+Deno.test("a set whose Blob cannot be stored rejects in its turn, and the writes behind it go on", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  const values = [...Array(100).fill(1), new Blob([new Uint8Array(2_000_000)]), 1];
+  const results = await Promise.allSettled(values.map((value, at) => kv.set([at], value)));
+  assertEquals(results.flatMap(({ status }, at) => status === "rejected" ? at : []), [100]);
 });
 
 Deno.test("deletePrefix does not overtake a large set of a versionstamped key", async () => {

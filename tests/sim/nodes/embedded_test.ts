@@ -4,10 +4,9 @@ import { assertEquals, assertGreaterOrEqual, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { directChannel } from "@raftkv/client/direct/internal";
 import { type KvU64, openKv } from "@raftkv/denokv";
-import { writeOrder } from "../../../server/embed/write_order.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { heavy } from "../../support/heavy.ts";
-import { withThreeNodes } from "./three_nodes.ts";
+import { embeddedOptionsOf, withThreeNodes } from "./three_nodes.ts";
 
 const ROUNDS = 20;
 const ROUND_TRIP_MS = 20;
@@ -53,27 +52,19 @@ Deno.test(
 
 for (const role of ["leader", "follower"]) {
   Deno.test(
-    `in-process writes of one key on a slow ${role} keep their order and are committed in batches`,
+    `in-process writes on a slow ${role} keep their order and are committed in batches`,
     heavy,
     () =>
       withThreeNodes(async (site, { operator }) => {
         const member = [...site.members].find((each) =>
           (each === site.leader) === (role === "leader")
         )!;
-        const { node, process } = member.run!;
-        const program = { ...operator.programFor([member.url]), process, timeoutMs: 20_000 };
-        const options = {
-          ...connectOptionsOf(program),
-          discover: false,
-          webSocket: false as const,
-          direct: directChannel(node!.api.sendDirect!),
-          inOrder: writeOrder(node!.api.ownWrites!),
-        };
+        const options = embeddedOptionsOf(member, operator);
         const [kv, database] = [connect(options), await openKv(options)];
         const writers = [
-          async (value: string) => (await kv.put("key", value)).revision,
+          async (value: string) => (await kv.put(`${value.length}`, value)).revision,
           async (value: string) =>
-            parseInt((await database.set(["key"], value)).versionstamp.slice(0, 16), 16),
+            parseInt((await database.set([value.length], value)).versionstamp.slice(0, 16), 16),
         ];
         for (const write of writers) {
           const writeAll = (sizes: readonly number[]) =>
@@ -90,3 +81,30 @@ for (const role of ["leader", "follower"]) {
       }, { latencyMs: ROUND_TRIP_MS / 2 }),
   );
 }
+
+Deno.test(
+  "in-process writes that are aborted during a leader crash never take effect after later ones",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const leader = site.leader!;
+      const member = [...site.members].find((each) => each !== leader)!;
+      const kv = connect(embeddedOptionsOf(member, operator));
+      await kv.put("draft", "");
+      for (let round = 0; round < 8; round++) {
+        if (round === 4) leader.run!.crash({ isPowerCut: true });
+        const caller = new AbortController();
+        // The node proposes only some costly writes at a time, and lets a small one overtake the others.
+        const drafts = Promise.allSettled(
+          Array.from({ length: 40 }, () =>
+            kv.put("draft", "x".repeat(60_000), { signal: caller.signal })),
+        );
+        await site.world.sleep(1 + round);
+        caller.abort();
+        assertEquals((await drafts).at(-1)!.status, "rejected");
+        await kv.put("draft", round);
+        await site.world.sleep(1_000);
+        assertEquals((await kv.get("draft"))?.value === round, true, `Round ${round}`);
+      }
+    }),
+);

@@ -1,6 +1,9 @@
 // A cluster of real nodes in virtual time, without random faults.
 
 import { assertEquals } from "@std/assert";
+import { ownTransport } from "../../../server/embed/own_transport.ts";
+import { Wording } from "../../../server/embed/wording.ts";
+import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import type { Plan } from "../../../sim/nodes/plan.ts";
 import { planOf } from "../../../sim/nodes/run.ts";
 import { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
@@ -40,4 +43,15 @@ export async function withMachines(
   const storm = new Storm(site, []);
   await world.run(() => script(site, storm));
   assertEquals(world.violation, null);
+}
+
+/** Returns the options with which `RaftKV.open` would reach a member, from the member's own process. */
+export function embeddedOptionsOf(
+  { run, url }: NonNullable<VirtualCluster["leader"]>,
+  operator: Storm["operator"],
+): ReturnType<typeof connectOptionsOf> {
+  const program = { ...operator.programFor([url]), process: run!.process, timeoutMs: 20_000 };
+  const options = connectOptionsOf(program);
+  const transport = ownTransport(run!.node!, new Wording(new Map()), options.timers);
+  return { ...options, discover: false, ...transport };
 }

@@ -1,0 +1,40 @@
+// Timers for the time limits of an embedded store's calls. Nearly all of these calls end within a few
+// milliseconds, and a timer of the runtime would take a tenth of their processor time.
+
+import type { Timers } from "@raftkv/client";
+
+/** The longest time for which a timer exists only as an entry of a set. */
+export const DEFERRAL_MS = 50;
+
+interface Deferred {
+  readonly dueMs: number;
+  readonly callback: () => void;
+  /** Cancels the timer that has taken its place. */
+  cancel: (() => void) | null;
+}
+
+/**
+ * Returns timers that share one of `base` at first, and get their own only if they are still set when that
+ * fires. A callback may run in the async context of another timer, so it should only resolve a promise.
+ */
+export function deferredTimers(base: Timers): Timers {
+  const deferred = new Set<Deferred>();
+  let cancelShared = () => {};
+  const startAll = () => {
+    for (const each of deferred) each.cancel = base.after(each.dueMs - base.nowMs(), each.callback);
+    deferred.clear();
+  };
+  return {
+    nowMs: () => base.nowMs(),
+    after(delayMs, callback) {
+      if (delayMs <= DEFERRAL_MS || delayMs === Infinity) return base.after(delayMs, callback);
+      if (deferred.size === 0) cancelShared = base.after(DEFERRAL_MS, startAll);
+      const timer: Deferred = { dueMs: base.nowMs() + delayMs, callback, cancel: null };
+      deferred.add(timer);
+      return () => {
+        if (!deferred.delete(timer)) timer.cancel?.();
+        else if (deferred.size === 0) cancelShared();
+      };
+    },
+  };
+}

@@ -1,0 +1,43 @@
+import { assertEquals } from "@std/assert";
+import { DEFERRAL_MS, deferredTimers } from "../../../server/embed/deferred_timers.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
+
+Deno.test("deferred timers fire on time, whenever they are set", async () => {
+  const time = new VirtualTime();
+  const timers = deferredTimers(time);
+  const lateMs: number[] = [];
+  const delaysMs = [0, DEFERRAL_MS, DEFERRAL_MS + 1, 1_000, Infinity];
+  for (let round = 0; round < 4; round++) {
+    for (const delayMs of delaysMs) {
+      const dueMs = time.nowMs() + delayMs;
+      timers.after(delayMs, () => lateMs.push(time.nowMs() - dueMs));
+    }
+    await time.pass(DEFERRAL_MS - 20);
+  }
+  await time.pass(2_000);
+  assertEquals([lateMs, time.pending], [Array(16).fill(0), 0]);
+});
+
+Deno.test("deferred timers share one timer at first, and leave none when they are cancelled", async () => {
+  for (const [waitMs, timersSet] of [[0, 1], [DEFERRAL_MS, 3]] as const) {
+    const time = new VirtualTime();
+    const timers = deferredTimers(time);
+    const cancels = [1, 2, 3].map(() => timers.after(1_000, () => {}));
+    await time.pass(waitMs);
+    assertEquals(time.pending, timersSet);
+    for (const cancel of cancels) cancel();
+    assertEquals(time.pending, 0);
+  }
+});
+
+Deno.test("cancelling a deferred timer twice does not affect another", async () => {
+  const time = new VirtualTime();
+  const timers = deferredTimers(time);
+  const fired: string[] = [];
+  const cancel = timers.after(1_000, () => fired.push("cancelled"));
+  cancel();
+  timers.after(1_000, () => fired.push("kept"));
+  cancel();
+  await time.pass(2_000);
+  assertEquals(fired, ["kept"]);
+});
