@@ -1,5 +1,9 @@
 // Batches the small changes of a consumer. Changes that arrive during one write form the next
 // write.
+//
+// These writes skip the queue of the program's own, so that an import does not delay the renewal of a claim.
+// All of them do, because they must keep their order: a renewal is a set without a check, and would bring
+// back a lease that a later change has removed.
 
 import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
@@ -66,7 +70,7 @@ export class Outbox {
         const { status, failedChecks = [] } = await this.#connection.write({
           checks: checked.map(({ check }) => check!),
           mutations: batch.flatMap(({ mutations }) => mutations),
-        });
+        }, { skipsQueue: true });
         const ended = status === STATUS.success ? batch : failedChecks.map((at) => checked[at]);
         for (const change of ended) {
           change?.resolve(status === STATUS.success ? "applied" : ifCheckFails);
