@@ -79,5 +79,6 @@ export {
   type EntrySource,
   recoveredCount,
   recoveredEntries,
+  releaseEntries,
   withLazyEntries,
 } from "./raft/recovered_entries.ts";

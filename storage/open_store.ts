@@ -176,7 +176,9 @@ export async function openLocked(
   const reserve = await closeOnFailure(wal, async () => {
     // The snapshot replaces the log, so the next segment starts after it.
     if (start.replacesLog) await wal.reset(recovered.base);
-    return await ReservedSpace.open(directory, { sizeBytes, pause: () => pause(0), randomBytes });
+    // A closure would keep the variables of this function, and so the recovered log.
+    const yieldTurn = pause.bind(null, 0);
+    return await ReservedSpace.open(directory, { sizeBytes, pause: yieldTurn, randomBytes });
   });
   return new FileStore({
     directory,

@@ -1,6 +1,7 @@
 // Reads a recovered log one entry at a time. `DurableState.entries` is an array with an object of about
 // 240 bytes for each entry, so file storage builds it only for a program that asks. A node never does.
 
+import { invariant } from "../assert.ts";
 import type { StoredEntry } from "./entry.ts";
 import type { DurableState } from "./persist.ts";
 
@@ -12,8 +13,8 @@ export interface EntrySource {
   get(position: number): StoredEntry | undefined;
 }
 
-/** Kept beside the states, since programs compare and copy those as plain data. */
-const SOURCES = new WeakMap<DurableState, EntrySource>();
+/** Kept beside the states, since programs compare and copy those as plain data. Null once released. */
+const SOURCES = new WeakMap<DurableState, EntrySource | null>();
 
 /** Returns a state whose `entries` are read from `source` on first use. */
 export function withLazyEntries(
@@ -31,6 +32,19 @@ export function withLazyEntries(
   return state;
 }
 
+/**
+ * Frees the log behind a state, whatever still refers to the state. The closures of a function share
+ * their variables, so any of them can keep it unnoticed. Its entries must not be read afterwards.
+ */
+export function releaseEntries(state: DurableState): void {
+  SOURCES.set(state, null);
+}
+
+/** Returns the entries of a recovered log as an iterable that can be read more than once. */
+export function iterableEntries(state: DurableState): Iterable<StoredEntry> {
+  return { [Symbol.iterator]: () => recoveredEntries(state) };
+}
+
 /** Returns the number of entries in a recovered log. */
 export function recoveredCount(state: DurableState): number {
   return sourceOf(state).length;
@@ -46,5 +60,7 @@ export function* recoveredEntries(state: DurableState, afterIndex = 0): Generato
 }
 
 function sourceOf(state: DurableState): EntrySource {
-  return SOURCES.get(state) ?? { length: state.entries.length, get: (at) => state.entries[at] };
+  const source = SOURCES.get(state);
+  invariant(source !== null, "a recovered log is read before it is released");
+  return source ?? { length: state.entries.length, get: (at) => state.entries[at] };
 }
