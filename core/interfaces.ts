@@ -61,7 +61,8 @@ export interface Storage {
    * kept.
    *
    * @param slices The state's bytes, produced lazily.
-   * @param isUrgent Whether to write without pauses, called before each; never if not given.
+   * @param isUrgent Whether to finish soon even if that delays other work, such as by leaving out the
+   *   pauses. It is called for each slice; never if not given.
    * @throws {DecodeError} if `slices` throws it; nothing has changed then
    */
   saveSnapshot(

@@ -43,6 +43,11 @@ export class SnapshotWriter {
     return this.#sizeBytes;
   }
 
+  /** Bytes of state written since the last sync. */
+  get unsyncedBytes(): number {
+    return this.#sizeBytes - this.#syncedBytes;
+  }
+
   /**
    * Writes the next bytes of the state.
    *
@@ -54,9 +59,13 @@ export class SnapshotWriter {
     this.#sizeBytes += bytes.length;
   }
 
-  /** Syncs after each `intervalBytes`. One sync of everything would delay those of the log. */
-  async syncSometimes(intervalBytes: number = SYNC_BYTES): Promise<void> {
-    if (this.#sizeBytes - this.#syncedBytes < intervalBytes) return;
+  /** Syncs after each `SYNC_BYTES`. One sync of everything would delay those of the log. */
+  async syncSometimes(): Promise<void> {
+    if (this.unsyncedBytes >= SYNC_BYTES) await this.sync();
+  }
+
+  /** Syncs the bytes written so far. */
+  async sync(): Promise<void> {
     await this.#file.syncData();
     this.#syncedBytes = this.#sizeBytes;
   }

@@ -1,7 +1,7 @@
 // A snapshot keeps pace with the log, which stays in memory until the snapshot is complete.
 
 import { setImmediate } from "node:timers/promises";
-import { assertEquals, assertLessOrEqual, assertRejects } from "@std/assert";
+import { assertEquals, assertGreater, assertLessOrEqual, assertRejects } from "@std/assert";
 import { StorageFullError } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
 import { openStore, StoreFailedError } from "@raftkv/storage";
@@ -9,6 +9,7 @@ import { MemoryVfs } from "@raftkv/storage/memory";
 import { SAVING_SNAPSHOT_NAME } from "../../storage/snapshot/snapshot_header.ts";
 import { batchOf, entryOf, pointOf } from "../../storage/testing/fixtures.ts";
 import { NoSpaceError } from "../../storage/vfs/vfs.ts";
+import { UNFINISHED_SEGMENT_NAME } from "../../storage/wal/segment.ts";
 
 const MIB = 2 ** 20;
 const SLICES_PER_MIB = 4;
@@ -19,10 +20,15 @@ async function openPacedStore() {
   const vfs = new MemoryVfs();
   const directory = await vfs.createDirectory("data");
   const [create, remove] = [directory.create.bind(directory), directory.remove.bind(directory)];
-  const hooks = { onPause: () => Promise.resolve(), onSnapshotSync: () => Promise.resolve() };
+  const hooks = {
+    onPause: () => Promise.resolve(),
+    onSnapshotSync: () => Promise.resolve(),
+    onNewSegment: () => Promise.resolve(),
+  };
   const seen = { nowMs: 0, writtenMib: 0, loggedMib: 0, gradualRemovals: [] as unknown[] };
   vfs.createDirectory = () => Promise.resolve(directory);
   directory.create = async (name) => {
+    if (name === UNFINISHED_SEGMENT_NAME) await hooks.onNewSegment();
     const file = await create(name);
     if (name === SAVING_SNAPSHOT_NAME) file.syncData = () => hooks.onSnapshotSync();
     return file;
@@ -49,7 +55,8 @@ async function openPacedStore() {
   return {
     hooks,
     seen,
-    save: (sizeMib: number) => store.saveSnapshot(pointOf(++snapshotIndex, 1), slices(sizeMib)),
+    save: (sizeMib: number, { isUrgent = false } = {}) =>
+      store.saveSnapshot(pointOf(++snapshotIndex, 1), slices(sizeMib), () => isUrgent),
     async log(sizeMib: number) {
       const payload = new Uint8Array(sizeMib * MIB);
       await store.append(batchOf([{ ...entryOf(++lastIndex, 1), payload }]));
@@ -75,6 +82,31 @@ async function stallSnapshot(store: PacedStore, { sizeMib = 1, logMib = 18 } = {
   return { saved, sync };
 }
 
+/**
+ * Saves 40 MiB behind the log, and returns the MiB of each sync but the last.
+ *
+ * @param syncMs Returns the time of a sync, by its size and its number.
+ */
+async function syncsBehindLog(
+  syncMs: (sizeMib: number, count: number) => number,
+  { isUrgent = false } = {},
+): Promise<number[]> {
+  await using store = await openPacedStore();
+  const syncsMib: number[] = [];
+  let syncedMib = 0;
+  store.hooks.onPause = async () => {
+    while (store.seen.loggedMib < 30) await store.log(10);
+  };
+  store.hooks.onSnapshotSync = () => {
+    const sizeMib = store.seen.writtenMib - syncedMib;
+    syncedMib += sizeMib;
+    store.seen.nowMs += syncMs(sizeMib, syncsMib.push(sizeMib));
+    return Promise.resolve();
+  };
+  await store.save(40, { isUrgent });
+  return syncsMib.slice(0, -1);
+}
+
 function longestGapOf(values: readonly number[]): number {
   return Math.max(...values.map((value, at) => value - (values[at - 1] ?? 0)));
 }
@@ -86,7 +118,7 @@ Deno.test("while a snapshot is written, the log grows by at most half the snapsh
   assertLessOrEqual(store.seen.loggedMib, 16 / 2 + 8 + 1.5);
 });
 
-Deno.test("a snapshot that lags behind the log still yields every 25 ms and syncs every 8 MiB", async () => {
+Deno.test("a snapshot that lags behind the log still yields every 25 ms, and syncs every 8 MiB on a quick disk", async () => {
   await using store = await openPacedStore();
   const { saved, sync } = await stallSnapshot(store, { sizeMib: 18 });
   const [pausesMs, syncsMib] = [[store.seen.nowMs], [store.seen.writtenMib]];
@@ -96,6 +128,45 @@ Deno.test("a snapshot that lags behind the log still yields every 25 ms and sync
   await saved;
   assertEquals(longestGapOf([...pausesMs, store.seen.nowMs]), 25);
   assertEquals(longestGapOf(syncsMib), 8);
+});
+
+Deno.test("on a disk of 4 MiB/s, no sync of a snapshot that lags behind takes more than 500 ms", async () => {
+  const syncsMib = await syncsBehindLog((sizeMib) => 2 + 250 * sizeMib);
+  assertEquals(Math.max(...syncsMib), 1.75);
+});
+
+Deno.test("the syncs of a snapshot that lags behind stay small while some wait long for the log", async () => {
+  const syncsMib = await syncsBehindLog((sizeMib, count) =>
+    250 * sizeMib + (count % 4 === 1 ? 400 : 0)
+  );
+  assertLessOrEqual(Math.max(...syncsMib), 0.75);
+});
+
+Deno.test("on a disk whose syncs take 100 ms whatever their size, they grow to 8 MiB", async () => {
+  assertEquals(await syncsBehindLog(() => 100), [0.5, 2.5, 2.5, 2.5, 2.5, 8, 8, 8]);
+});
+
+Deno.test("the syncs of a snapshot that lags behind also grow if even the smallest takes a second", async () => {
+  assertGreater(Math.max(...await syncsBehindLog(() => 1_000)), 2);
+});
+
+Deno.test("an urgent snapshot that lags behind syncs 8 MiB however long that takes", async () => {
+  const syncsMib = await syncsBehindLog((sizeMib) => 250 * sizeMib, { isUrgent: true });
+  assertEquals(syncsMib, [8, 8, 8, 8, 8]);
+});
+
+Deno.test("a snapshot does not sync while a batch begins a segment", async () => {
+  await using store = await openPacedStore();
+  await store.log(10);
+  const segment = Promise.withResolvers<void>();
+  let syncs = 0;
+  store.hooks.onNewSegment = () => segment.promise;
+  store.hooks.onSnapshotSync = () => Promise.resolve(void syncs++);
+  const [logged, saved] = [store.log(10), store.save(1)];
+  await setImmediate();
+  assertEquals([store.seen.writtenMib, syncs], [0.5, 0]);
+  segment.resolve();
+  await Promise.all([logged, saved]);
 });
 
 Deno.test("under small writes a snapshot yields after every slice, and syncs every 512 KiB", async () => {

@@ -269,6 +269,22 @@ Deno.test("a snapshot in progress is marked urgent while the disk is full", asyn
   void loop.stop();
 });
 
+Deno.test("a snapshot in progress is marked urgent once the log has outgrown it", async () => {
+  const machine = new JournalMachine();
+  const harness = new Harness(["n1", "n2", "n3"], machine);
+  const { loop } = harness;
+  loop.push({ kind: "take_snapshot", requestId: 1, deadlineMs: performance.now() + 60_000 });
+  await harness.until(() => harness.isUrgent !== null);
+  for (const [index, isUrgent] of [[1, false], [2, true]] as const) {
+    const message = append(1, { previous: [index - 1, index - 1], entries: [1], commit: index });
+    const entries = [{ ...message.entries[0]!, payload: line("x".repeat(600_000)) }];
+    loop.push({ kind: "message", from: "n2" as NodeId, message: { ...message, entries } });
+    await harness.until(() => machine.lines.length === index);
+    assertEquals(harness.isUrgent?.(), isUrgent);
+  }
+  void loop.stop();
+});
+
 /** Returns a follower that has applied two entries, while its disk writes only the first. */
 async function aheadOfItsDisk(): Promise<Harness> {
   const machine = new JournalMachine();
