@@ -22,12 +22,17 @@ COPY --from=build /src/dist/raftkv.js /raftkv.js
 COPY --from=build /src/dist/licenses.txt /licenses.txt
 # A new volume takes the owner of the directory that it is mounted over.
 COPY --from=build --chown=65532:65532 /volumes /raftkv
-USER 65532:65532
 ENV DENO_DIR=/deno-dir \
     DENO_NO_UPDATE_CHECK=1 \
     DENO_V8_FLAGS=--max-semi-space-size=8,--heap-growing-percent=50 \
     RAFTKV_DATA=/raftkv/data \
     RAFTKV_LISTEN=0.0.0.0:8001
+# Without a cached list of its imports, Deno parses the bundle, and malloc keeps the freed 75 MiB.
+RUN ["deno", "cache", "--no-config", "/raftkv.js"]
+# A node cannot write to the cache. SQLite then opens it only if its -wal and -shm files exist, which
+# deno cache removes and Deno.exit leaves.
+RUN ["deno", "eval", "--no-config", "Deno.exit()"]
+USER 65532:65532
 # /livez needs neither TLS nor a token, nor a leader: a restart would only set such a node back. One
 # that reads its data does not answer yet. fetch would ask a proxy, if Docker names one to containers.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=1m \

@@ -18,6 +18,8 @@ const SERVICE = z.strictObject({
   ports: z.array(z.string()).default([]),
   /** `VOLUME:PATH` or `VOLUME:PATH:ro` */
   volumes: z.array(z.string()).default([]),
+  /** Whether the root file system is read-only. */
+  read_only: z.boolean().optional(),
   restart: z.literal("unless-stopped").optional(),
   depends_on: z.record(
     z.string(),

@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { Program } from "../support/harness/program.ts";
 import type { Service } from "./compose_file.ts";
-import type { Image } from "./image.ts";
+import { baseMountsOf, type Image } from "./image.ts";
 import { addToNetwork, openNetwork } from "./namespaces.ts";
 
 /** Exit code and output of a program in a container. */
@@ -34,9 +34,15 @@ export class Container {
     return this.#program.stdout + this.#program.stderr;
   }
 
+  /** The id of its first process, outside the container. */
+  get pid(): number {
+    const { pid } = this.#program;
+    return Number(Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`));
+  }
+
   /** Sends a signal to its first process and waits for its end. */
   async end(signal: Deno.Signal): Promise<Ended> {
-    Deno.kill(this.#firstProcess(), signal);
+    Deno.kill(this.pid, signal);
     return await this.ended();
   }
 
@@ -50,17 +56,12 @@ export class Container {
   async exec(command: readonly string[]): Promise<Ended> {
     const [uid, gid] = this.#user.split(":");
     const program = new Program("env", [
-      ...["-i", ...this.#variables, "nsenter", `--target=${this.#firstProcess()}`],
+      ...["-i", ...this.#variables, "nsenter", `--target=${this.pid}`],
       ...["--net", "--pid", "--mount", "--root", "--wd", `--setuid=${uid}`, `--setgid=${gid}`],
       ...["--", ...command],
     ]);
     const { code } = await program.ended;
     return { code, output: program.stdout + program.stderr };
-  }
-
-  #firstProcess(): number {
-    const { pid } = this.#program;
-    return Number(Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`));
   }
 }
 
@@ -82,7 +83,6 @@ export class Engine {
     const hosts = Object.keys(services).map((name) => `${this.addressOf(name)} ${name}\n`);
     Deno.writeTextFileSync(join(image.root, "etc/hosts"), `127.0.0.1 localhost\n${hosts.join("")}`);
     Deno.writeTextFileSync(join(image.root, "etc/nsswitch.conf"), "hosts: files dns\n");
-    Deno.writeTextFileSync(join(image.root, "bin/deno"), "");
   }
 
   /** Makes the network on which the containers meet. */
@@ -109,11 +109,8 @@ export class Engine {
       : [...service.entrypoint, ...service.command ?? []];
     const mounts = service.volumes.map((volume) => this.#mountOf(volume)).join("\n");
     const script = `
-      mount --bind "${Deno.execPath()}" "${root}/bin/deno"
-      for libraries in /lib /lib64; do
-        if [ -d $libraries ]; then mount --bind $libraries "${root}$libraries"; fi
-      done
-      mount -t proc proc "${root}/proc"
+      ${service.read_only ? `mount --bind -o ro "${root}" "${root}"` : ""}
+      ${baseMountsOf(root)}
       ${mounts}
       exec chroot --userspec=${user} "${root}" "$@"`;
     const variables = Object.entries({ ...env, ...service.environment, ...environment })

@@ -22,14 +22,16 @@ export interface Image {
 export async function buildImage(directory: string): Promise<Image> {
   const stages = new Map<string, Built>();
   let last: Built | undefined;
-  for (const stage of parseDockerfile(Deno.readTextFileSync(`${CHECKOUT}Dockerfile`))) {
+  const parsed = parseDockerfile(Deno.readTextFileSync(`${CHECKOUT}Dockerfile`));
+  for (const stage of parsed) {
     const root = join(directory, `stage${stages.size}`);
     Deno.mkdirSync(root);
-    last = await build(stage, { root, stages });
+    const isLast = stage === parsed.at(-1);
+    if (isLast) makeMountPoints(root);
+    last = await build(stage, { root, stages, run: isLast ? runInside : runOutside });
     stages.set(stage.name, last);
   }
   if (last === undefined) throw new Error("The Dockerfile has no stage");
-  for (const path of MOUNTED) Deno.mkdirSync(join(last.root, path));
   return last;
 }
 
@@ -38,6 +40,21 @@ export async function buildImage(directory: string): Promise<Image> {
  * provides.
  */
 const MOUNTED: readonly string[] = ["bin", "etc", "lib", "lib64", "proc"];
+
+function makeMountPoints(root: string): void {
+  for (const path of MOUNTED) Deno.mkdirSync(join(root, path));
+  Deno.writeTextFileSync(join(root, "bin/deno"), "");
+}
+
+/** Returns the lines of `sh` that complete the root of an image, for a mount namespace of their own. */
+export function baseMountsOf(root: string): string {
+  return `
+    mount --bind "${Deno.execPath()}" "${root}/bin/deno"
+    for libraries in /lib /lib64; do
+      if [ -d $libraries ]; then mount --bind $libraries "${root}$libraries"; fi
+    done
+    mount -t proc proc "${root}/proc"`;
+}
 
 /**
  * The result of a stage. It has only the stage's own files: those of its base image are mounted
@@ -48,11 +65,13 @@ type Built = { -readonly [Key in keyof Image]: Image[Key] } & { workingDirectory
 interface Surroundings {
   readonly root: string;
   readonly stages: ReadonlyMap<string, Built>;
+  /** Runs Deno for a `RUN`. */
+  readonly run: (args: readonly string[], built: Built) => Promise<unknown>;
 }
 
-async function build(stage: Stage, { root, stages }: Surroundings): Promise<Built> {
+async function build(stage: Stage, { root, stages, run }: Surroundings): Promise<Built> {
   const built = { ...stages.get(stage.base) ?? denoImage(stage.base), root };
-  for (const instruction of stage.instructions) await follow(instruction, { built, stages });
+  for (const instruction of stage.instructions) await follow(instruction, { built, stages, run });
   return built;
 }
 
@@ -68,7 +87,7 @@ function denoImage(name: string): Built {
 
 async function follow(
   { keyword, flags, words }: Instruction,
-  { built, stages }: { readonly built: Built; readonly stages: ReadonlyMap<string, Built> },
+  { built, stages, run }: Omit<Surroundings, "root"> & { readonly built: Built },
 ): Promise<void> {
   switch (keyword) {
     case "WORKDIR":
@@ -86,7 +105,10 @@ async function follow(
       return;
     }
     case "RUN":
-      return await runDeno(words, join(built.root, built.workingDirectory));
+      // The image has no other program, and no shell.
+      if (words[0] !== "deno") throw new Error(`The image has no program ${words[0]}`);
+      await run(words.slice(1), built);
+      return;
     case "ENV":
       built.env = { ...built.env, ...Object.fromEntries(words.map(assignmentIn)) };
       return;
@@ -126,10 +148,19 @@ function changeOwner(path: string, owner: string): void {
   for (const { name } of Deno.readDirSync(path)) changeOwner(join(path, name), owner);
 }
 
-/** Runs a program of the image, which has no other than Deno, and no shell. */
-async function runDeno([program, ...args]: readonly string[], cwd: string): Promise<void> {
-  if (program !== "deno") throw new Error(`The image has no program ${program}`);
-  await runOrThrow(Deno.execPath(), args, { cwd });
+/** Runs Deno with the cache and the network of this machine, which the bundler needs. */
+function runOutside(args: readonly string[], { root, workingDirectory }: Built): Promise<string> {
+  return runOrThrow(Deno.execPath(), args, { cwd: join(root, workingDirectory) });
+}
+
+/** Runs Deno with the paths, variables and user of a stage, and without a network. */
+function runInside(args: readonly string[], { root, env, user }: Built): Promise<string> {
+  const script = `${baseMountsOf(root)}
+    exec chroot --userspec=${user} "${root}" deno "$@"`;
+  return runOrThrow("env", [
+    ...["-i", ...Object.entries(env).map(([name, value]) => `${name}=${value}`)],
+    ...["unshare", "--mount", "--net", "sh", "-ec", script, "sh", ...args],
+  ]);
 }
 
 /** Returns the name and the value that an `ENV` assigns. */

@@ -18,6 +18,7 @@ const CONTAINER = z.object({
     }),
   ),
   readinessProbe: z.object({ httpGet: z.strictObject({ path: z.string(), port: z.number() }) }),
+  securityContext: z.object({ readOnlyRootFilesystem: z.boolean() }),
   volumeMounts: z.array(
     z.object({ name: z.enum(["data", "backups", "secret"]), mountPath: z.string() }),
   ),
@@ -80,6 +81,7 @@ export function readStatefulSet(): StatefulSet {
           ? `secret:${mountPath}:ro`
           : `${host}${name === "data" ? "" : `-${name}`}:${mountPath}`
       ),
+      read_only: container.securityContext.readOnlyRootFilesystem,
       depends_on: {},
     };
   }
