@@ -93,6 +93,15 @@ export class EntryList {
     this.#recent.splice(0, BLOCK_ENTRIES);
   }
 
+  /** Copies the small payloads that are in no block yet, so that none keeps a larger buffer alive. */
+  copySmallPayloads(): void {
+    this.#recent = this.#recent.map((entry) =>
+      isCorrupt(entry) || isLarge(entry.payload)
+        ? entry
+        : { ...entry, payload: new Uint8Array(entry.payload) }
+    );
+  }
+
   /** Replaces the corrupt entry at a position by its copy. */
   restore(position: number, entry: Entry): void {
     this.#recent[position - this.#blockLength] = trimmed(entry);

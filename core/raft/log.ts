@@ -22,6 +22,8 @@ export class RaftLog {
     this.#base = base;
     const use = bufferUseOf(entries);
     for (const entry of entries) this.append(entry, use);
+    // These are views of whole segments, and a quiet node may not replace them for a long time.
+    this.#entries.copySmallPayloads();
   }
 
   /** The positions of the corrupt entries, in order. */
