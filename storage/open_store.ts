@@ -173,12 +173,12 @@ export async function openLocked(
   );
   const wal = new Wal({ directory, identity, segmentBytesMax, ...start });
   const { recovered, snapshots, lastApplied } = start;
+  // No closure here may name `start` or `recovered`. All share one scope, and the store keeps some.
+  const newBase = start.replacesLog ? recovered.base : null;
   const reserve = await closeOnFailure(wal, async () => {
     // The snapshot replaces the log, so the next segment starts after it.
-    if (start.replacesLog) await wal.reset(recovered.base);
-    // A closure would keep the variables of this function, and so the recovered log.
-    const yieldTurn = pause.bind(null, 0);
-    return await ReservedSpace.open(directory, { sizeBytes, pause: yieldTurn, randomBytes });
+    if (newBase !== null) await wal.reset(newBase);
+    return await ReservedSpace.open(directory, { sizeBytes, pause: () => pause(0), randomBytes });
   });
   return new FileStore({
     directory,
