@@ -10,7 +10,7 @@ import type { Image } from "./image.ts";
 
 /** Input of the scenario, as JSON in its first argument. */
 export interface CacheStage {
-  /** What starts the node. The unit takes the bundle of the image. */
+  /** The way in which the node starts. The unit takes the bundle of the image. */
   readonly way: "image" | "unit";
   readonly image: Image;
   /** An empty directory. */
