@@ -1,16 +1,14 @@
-// Sets the variable that keeps `ws` from searching for its addon. Only `ws_package.ts` imports this.
+// Shows `ws` the variable that keeps it from searching for its addon. Only `ws_package.ts` imports this.
+//
+// It replaces `process.env` instead of setting the variable. All Workers share the real environment, so one
+// could remove the variable while another loads `ws`, and with `--ignore-env` nobody can set it.
 
-const VARIABLE = "WS_NO_BUFFER_UTIL";
+import process from "node:process";
 
-const previous = Deno.env.get(VARIABLE);
-// With `--ignore-env`, Deno reads every variable as unset, and refuses to set one.
-const isChanged = !previous &&
-  Deno.permissions.querySync({ name: "env", variable: VARIABLE }).state === "granted";
-if (isChanged) Deno.env.set(VARIABLE, "1");
+const { env } = process;
+process.env = Object.create(env, { WS_NO_BUFFER_UTIL: { value: "1" } });
 
-/** Undoes the change, so that the program and its children keep their environment. */
+/** Undoes the change. */
 export function restoreEnvironment(): void {
-  if (!isChanged) return;
-  if (previous === undefined) Deno.env.delete(VARIABLE);
-  else Deno.env.set(VARIABLE, previous);
+  process.env = env;
 }

@@ -1,7 +1,7 @@
 // What we ship runs no code that another user has put into a parent folder, such as the shared
 // temporary one.
 
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { dirname, join } from "node:path";
 import { writeBundle } from "../../../tools/bundle/main.ts";
 import { describeMissingRuntime } from "../../../tools/compile/missing_runtime.ts";
@@ -26,8 +26,10 @@ Deno.test("[system] the bundle loads no package from a parent folder", slow, asy
     Deno.mkdirSync(dirname(path), { recursive: true });
     Deno.writeTextFileSync(path, `console.log("Loaded ${name}");`);
   }
-  // The script for completions loads every command. The bundle must not rely on a variable.
-  const preload = shared.write("fixed_environment.js", "Deno.env.set = () => {};");
+  // The script for completions loads every command. The bundle must not rely on `ws_without_addon.ts`.
+  const fixing =
+    'const { env } = process; Object.defineProperty(process, "env", { get: () => env, set() {} });';
+  const preload = shared.write("fixed_environment.js", fixing);
   const args = ["run", "-qA", "--no-config", `--preload=${preload}`, bundle, "completion", "bash"];
   assertEquals((await runOrThrow(Deno.execPath(), args)).match(/^Loaded .*/gm), null);
   assertEquals(text.match(/^import .*|\bimport\(|\bcreateRequire\b|\bnew Worker\(/gm), null);
@@ -63,10 +65,12 @@ Deno.test(
     // These two load the packages that use require(). Each comes first once.
     const firsts = ["server/listener/websocket_server.ts", "transport/open_mesh.ts"];
     const others = planRelease(TREE).map(({ folder }) => `${folder}mod.ts`);
-    for (const first of firsts) {
+    for (const [at, first] of firsts.entries()) {
       const paths = [first, "server/etcd/protocol/protobuf.ts", "cli/sources/yaml.ts", ...others];
       const script = `import Module from "node:module";
-        const [load, missing, before] = [Module._load, [], Deno.env.toObject()];
+        const [load, missing, env] = [Module._load, [], process.env];
+        // A variable that is set only for a moment would still reach the other Workers.
+        Deno.env.set = (name) => missing.push("variable " + name);
         Module._load = (name, ...rest) => {
           try {
             return load(name, ...rest);
@@ -76,11 +80,10 @@ Deno.test(
           }
         };
         for (const path of ${JSON.stringify(paths)}) await import("${ROOT}" + path);
-        console.log(JSON.stringify({ missing, before, after: Deno.env.toObject() }));`;
-      const said = await runOrThrow(Deno.execPath(), ["eval", script], { cwd: ROOT });
-      const { missing, before, after } = JSON.parse(said);
-      assertEquals(missing, []);
-      assert(Object.keys(after).every((name) => after[name] === before[name]));
+        console.log(JSON.stringify([missing, process.env === env]));`;
+      const args = ["run", "-RS", at === 0 ? "--allow-env" : "--ignore-env", "-"];
+      const said = await runOrThrow(Deno.execPath(), args, { cwd: ROOT, stdin: script });
+      assertEquals(JSON.parse(said), [[], true]);
     }
   },
 );
