@@ -20,16 +20,23 @@ interface Deferred {
 export function deferredTimers(base: Timers): Timers {
   const deferred = new Set<Deferred>();
   let cancelShared = () => {};
+  let sharedDueMs = 0;
   const startAll = () => {
-    for (const each of deferred) each.cancel = base.after(each.dueMs - base.nowMs(), each.callback);
+    // The fake timers of a test may advance without the clock.
+    const nowMs = Math.max(base.nowMs(), sharedDueMs);
+    for (const each of deferred) each.cancel = base.after(each.dueMs - nowMs, each.callback);
     deferred.clear();
   };
   return {
     nowMs: () => base.nowMs(),
     after(delayMs, callback) {
       if (delayMs <= DEFERRAL_MS || delayMs === Infinity) return base.after(delayMs, callback);
-      if (deferred.size === 0) cancelShared = base.after(DEFERRAL_MS, startAll);
-      const timer: Deferred = { dueMs: base.nowMs() + delayMs, callback, cancel: null };
+      const nowMs = base.nowMs();
+      if (deferred.size === 0) {
+        cancelShared = base.after(DEFERRAL_MS, startAll);
+        sharedDueMs = nowMs + DEFERRAL_MS;
+      }
+      const timer: Deferred = { dueMs: nowMs + delayMs, callback, cancel: null };
       deferred.add(timer);
       return () => {
         if (!deferred.delete(timer)) timer.cancel?.();

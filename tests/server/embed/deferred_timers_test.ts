@@ -41,3 +41,10 @@ Deno.test("cancelling a deferred timer twice does not affect another", async () 
   await time.pass(2_000);
   assertEquals(fired, ["kept"]);
 });
+
+Deno.test("a deferred timer fires on time under fake timers that do not move the clock", async () => {
+  const time = new VirtualTime();
+  const timers = deferredTimers({ nowMs: () => 0, after: (...args) => time.after(...args) });
+  await time.run(new Promise<void>((resolve) => timers.after(1_000, resolve)));
+  assertEquals(time.nowMs(), 1_000);
+});
