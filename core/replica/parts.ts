@@ -81,6 +81,7 @@ export class ReplicaParts<Result> {
     const newest = recovered.snapshot;
     this.policy = new SnapshotPolicy(options.snapshotLogBytesMin, newest, random);
     this.policy.measure(machine);
+    this.policy.onRecovered(node.lastIndex);
     this.snapshots = new Snapshots(node, { policy: this.policy, newest, output, machine });
   }
 }

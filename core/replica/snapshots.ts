@@ -5,6 +5,7 @@ import { INDEX_ZERO, type LogIndex } from "../raft/ids.ts";
 import type { Instant } from "../raft/instant.ts";
 import type { RaftNode } from "../raft/node.ts";
 import type { SnapshotMeta } from "../raft/snapshot.ts";
+import type { SnapshotDemand } from "../raft/snapshot_demand.ts";
 import type { RequestFailure, RequestId, StateSnapshot } from "./messages.ts";
 import type { ReplicaOutput } from "./output.ts";
 import type { SnapshotPolicy } from "./snapshot_policy.ts";
@@ -30,6 +31,11 @@ export class Snapshots {
   #newest: SnapshotMeta | null;
   /** A captured state whose last entry is not on this disk yet. */
   #captured: StateSnapshot | null = null;
+  /**
+   * Whether a follower has needed a newer snapshot than the newest, which may be damaged. This outlasts
+   * the leadership, since a leader hands over before it stops.
+   */
+  #wasNeeded = false;
 
   /** @param newest The newest stored snapshot. */
   constructor(
@@ -53,6 +59,14 @@ export class Snapshots {
     return this.#requests.size;
   }
 
+  /**
+   * Whether the running snapshot only shortens the log. It began once the disk held its entries, so the
+   * next start finds the same state without it.
+   */
+  get isDispensable(): boolean {
+    return !this.#wasNeeded && !this.#policy.isShortOfRoom && !this.#policy.wasPutOff;
+  }
+
   /** Adds an operator's request. A snapshot that began earlier does not fulfil it, the next one does. */
   add(requestId: RequestId, request: SnapshotRequest): void {
     if (this.#requests.size >= REQUESTS_MAX) return this.#fail(requestId, "overloaded");
@@ -69,7 +83,9 @@ export class Snapshots {
     appliedIndex: LogIndex,
     { now, capture }: { readonly now: Instant; readonly capture: () => StateSnapshot | null },
   ): void {
-    if (this.#captured === null && this.#isDue(appliedIndex, now)) {
+    const demand = this.#node.snapshotDemandAt(appliedIndex);
+    this.#wasNeeded ||= demand.isNeeded;
+    if (this.#captured === null && this.#isDue(demand, now)) {
       this.#captured = capture();
       if (this.#captured !== null) this.#policy.onBegin();
     }
@@ -122,8 +138,7 @@ export class Snapshots {
     this.#failAll("stopping");
   }
 
-  #isDue(appliedIndex: LogIndex, now: Instant): boolean {
-    const demand = this.#node.snapshotDemandAt(appliedIndex);
+  #isDue(demand: SnapshotDemand, now: Instant): boolean {
     const isAsked = this.#requests.size > 0;
     return this.#policy.isDue(isAsked ? { ...demand, isNeeded: true } : demand, now);
   }
@@ -135,7 +150,10 @@ export class Snapshots {
   }
 
   #onNewest(meta: SnapshotMeta): void {
-    if (meta.last.index > (this.#newest?.last.index ?? INDEX_ZERO)) this.#newest = meta;
+    if (meta.last.index > (this.#newest?.last.index ?? INDEX_ZERO)) {
+      this.#newest = meta;
+      this.#wasNeeded = false;
+    }
     this.#endFulfilled();
   }
 

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { Input } from "@raftkv/core/replica";
 import { ReplicaHarness } from "../../support/core/replica_harness.ts";
-import { append, snapshot } from "../../support/harness/raft_messages.ts";
+import { accepted, append, rejected, snapshot } from "../../support/harness/raft_messages.ts";
 
 /** A replica that leads, alone, with nothing due. */
 function alone(): ReplicaHarness {
@@ -84,4 +84,38 @@ Deno.test("a leader does not wait for its disk before a snapshot is overdue, or 
     const request = harness.propose("a line");
     assertEquals(harness.acknowledge().end(request), "applied");
   }
+});
+
+// [S-11]
+Deno.test("a snapshot is dispensable unless the disk is full", () => {
+  const harness = order(alone(), 901);
+  assertEquals(harness.replica.isSnapshotDispensable, true);
+  harness.step({ kind: "disk_room", isShort: true });
+  assertEquals(harness.replica.isSnapshotDispensable, false);
+});
+
+// [S-11]
+Deno.test("a snapshot that a follower needs for lost data stays indispensable after a change of leader", () => {
+  const harness = order(new ReplicaHarness().elect().receive("n3", accepted(1, 1)), 901);
+  const { term, appliedIndex } = harness.replica.status();
+  assertEquals(harness.replica.isSnapshotDispensable, true);
+  harness.receive("n2", rejected(term, { index: 0, hint: [0, 0], isDamaged: true }));
+  harness.follow(term + 1);
+  assertEquals([harness.replica.role, harness.replica.isSnapshotDispensable], ["follower", false]);
+  harness.step({ kind: "snapshot_saved", meta: snapshot([appliedIndex, term]) });
+  assertEquals(harness.replica.isSnapshotDispensable, true);
+});
+
+// [S-11]
+Deno.test("a snapshot is indispensable if earlier runs have left far more log than is due", () => {
+  const started = (log: readonly number[]) =>
+    new ReplicaHarness({ size: 1, term: 1, log, snapshotLogBytesMin: 100 }).wait(1_000);
+  const inheriting = started(Array(20).fill(1));
+  assertEquals([begun(inheriting), inheriting.replica.isSnapshotDispensable], [[21], false]);
+  inheriting.step({ kind: "snapshot_saved", meta: snapshot([21, 2]) });
+  assertEquals(inheriting.replica.isSnapshotDispensable, true);
+
+  const writing = started([]);
+  writing.propose("x".repeat(1_000));
+  assertEquals([begun(writing), writing.replica.isSnapshotDispensable], [[2], true]);
 });

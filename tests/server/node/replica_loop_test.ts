@@ -2,9 +2,9 @@
  * The event loop of a node: the order of messages and writes, and failures of the disk.
  */
 
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { pcg32, type Storage, StorageFullError, type Transport } from "@raftkv/core";
-import { decodeMessage } from "@raftkv/core/codec";
+import { DecodeError, decodeMessage } from "@raftkv/core/codec";
 import {
   configurationOf,
   DEFAULT_FLOW_CONTROL,
@@ -73,6 +73,8 @@ class Harness {
   readonly loop: ReplicaLoop<number>;
   /** Whether the snapshot that is being written is waited for; null if none is. */
   isUrgent: (() => boolean) | null = null;
+  /** The slices of that snapshot. */
+  slices: Iterable<Uint8Array> = [];
   #onCycle = () => {};
 
   constructor(ids: readonly string[], machine = new JournalMachine(), host = systemHost) {
@@ -84,7 +86,8 @@ class Harness {
       isShortOfRoom: false,
       reclaimRoom: unused,
       compact: unused,
-      saveSnapshot: (_point, _slices, isUrgent = () => false) => {
+      saveSnapshot: (_point, slices, isUrgent = () => false) => {
+        this.slices = slices;
         this.isUrgent = isUrgent;
         return new Promise(() => {});
       },
@@ -121,6 +124,7 @@ class Harness {
       store,
       transport,
       host,
+      abandonsSnapshots: true,
       onReply: (reply) => this.replies.push(reply),
       onCycle: () => this.#onCycle(),
       onFatal: (error) => {
@@ -283,6 +287,41 @@ Deno.test("a snapshot in progress is marked urgent once the log has outgrown it"
     assertEquals(harness.isUrgent?.(), isUrgent);
   }
   void loop.stop();
+});
+
+/** Returns a follower whose snapshot has begun, and has not read a slice yet. */
+async function beginningSnapshot(): Promise<Harness> {
+  const harness = new Harness(["n1", "n2", "n3"]);
+  const deadlineMs = performance.now() + 60_000;
+  harness.loop.push({ kind: "take_snapshot", requestId: 1, deadlineMs });
+  await harness.until(() => harness.isUrgent !== null);
+  return harness;
+}
+
+// [S-11]
+Deno.test("a stop ends the slices of a snapshot with the error for which a store discards it", async () => {
+  const harness = await beginningSnapshot();
+  void harness.loop.stop();
+  assertThrows(() => [...harness.slices], DecodeError);
+});
+
+// [S-11]
+Deno.test("a stop does not abandon a snapshot that frees a full disk", async () => {
+  const harness = await beginningSnapshot();
+  harness.loop.push({ kind: "disk_room", isShort: true });
+  await harness.until(() => harness.isUrgent!());
+  void harness.loop.stop();
+  assert([...harness.slices].length > 0);
+});
+
+// [S-11]
+Deno.test("a node whose log has failed does not abandon its snapshot", async () => {
+  const harness = await beginningSnapshot();
+  harness.loop.push(voteRequest(3));
+  await harness.disk.asked(1);
+  harness.disk.fail(0, new Error("Input/output error"));
+  await harness.until(() => harness.fatal.length > 0);
+  assert([...harness.slices].length > 0);
 });
 
 /** Returns a follower that has applied two entries, while its disk writes only the first. */
