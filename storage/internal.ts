@@ -8,5 +8,5 @@
 export { restMsAfter } from "./snapshot/snapshot_throttle.ts";
 export { denoVfs, isOutOfSpace } from "./vfs/deno_vfs.ts";
 export { ETCD_DIGEST_BYTES, withEtcdTrailer } from "./tools/etcd_trailer.ts";
-export { snapshotName } from "./snapshot/snapshot_header.ts";
+export { SAVING_SNAPSHOT_NAME, snapshotName } from "./snapshot/snapshot_header.ts";
 export { SYNC_BYTES } from "./snapshot/snapshot_writer.ts";

@@ -2,7 +2,9 @@
 // check or procedure holds the cluster (`VirtualCluster.hold`). Most faults last for a random time,
 // and then undo themselves.
 
+import { plainClientOf } from "./clients/plain_client.ts";
 import { USER_ADDRESSES } from "./clients/virtual_user.ts";
+import { orFailure } from "./operator/operator.ts";
 import type { Feature } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
@@ -10,6 +12,7 @@ import type { Prng } from "./world/prng.ts";
 import { CAPACITY_BYTES, type OperationKind } from "./world/drive.ts";
 import { DRIFT_MAX } from "./world/hardware_clock.ts";
 import type { Cut } from "./world/network.ts";
+import { Process } from "./world/process.ts";
 import { Socket } from "./world/socket.ts";
 
 /** A kind of fault. */
@@ -27,6 +30,9 @@ export interface Target {
 
 /** The longest time that a fault waits for the disk write or the response that triggers it. */
 const WRITE_WAIT_MS_MAX = 1_000;
+
+/** The timeout of the request with which a fault makes a node save a snapshot. */
+const SNAPSHOT_WAIT_MS_MAX = 3_000;
 
 /**
  * The constant part of the disk space that a node may need, as in `diskBoundBytesOf` of the server.
@@ -109,6 +115,24 @@ export const FAULTS: readonly Fault[] = [
     async cause(site, { machine, durationMs }) {
       await machine.stop();
       await site.startAfter(machine, durationMs);
+    },
+  },
+  {
+    name: "stop-saving",
+    what: "a node stops cleanly while it saves a snapshot to a slow disk",
+    share: 0.4,
+    async cause(site, { machine, durationMs, prng }) {
+      const { run, drive } = machine;
+      if (run === null) return;
+      const extraMs = drive.extraMs = prng.logUniform(5, 100);
+      const stopped = nextSnapshot(site, { machine, prng }).then(async () => {
+        // The state is small, so most of the few operations of its snapshot only publish it.
+        await site.world.sleep(extraMs * prng.logUniform(0.01, 5));
+        await site.untilReleased();
+        if (machine.run === run) await machine.stop();
+      });
+      await site.endAfter(stopped, () => drive.extraMs = 0);
+      await site.startAfter(machine, durationMs / 4);
     },
   },
   {
@@ -318,6 +342,30 @@ async function nextWrite(
   await nextOperation(site, machine);
   await world.sleep(prng.between(0, 2 * (plan.syncMs + plan.latencyMs)));
   await site.untilReleased();
+}
+
+/** Requests a snapshot of a machine, and waits until one begins or the request has ended. */
+async function nextSnapshot(
+  { world, network, application: { token } }: VirtualCluster,
+  { machine, prng }: Omit<Target, "durationMs">,
+): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  machine.run!.onSaving = resolve;
+  const process = new Process(world, prng.pick(USER_ADDRESSES)!);
+  const program = {
+    network,
+    process,
+    prng,
+    token,
+    endpoints: [machine.url],
+    timeoutMs: SNAPSHOT_WAIT_MS_MAX,
+  };
+  world.spawn(async () => {
+    await orFailure(plainClientOf(program).request("POST", "/v1/snapshot"));
+    process.kill({ isPowerCut: false });
+    resolve();
+  });
+  await promise;
 }
 
 /** Waits for the next disk operation of a machine other than a read, for at most a second. */

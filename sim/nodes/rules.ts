@@ -61,6 +61,7 @@ export const RULES = {
   flood: "I90 one program's flood of writes costs no other a lease",
   mirror: "I91 a mirror shows whole revisions of the store, and catches up",
   registration: "I92 a registration keeps its own key listed, and no other",
+  cleanStop: "I93 a clean stop leaves no unfinished snapshot",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -124,6 +125,8 @@ export const MARKS = [
   "a leader replaces its damaged snapshot",
   "keys expire in time under wrong clocks",
   "a node installs a snapshot",
+  "a stopping node abandons its snapshot",
+  "a stopping node finishes its snapshot",
   "a restarted node serves a stale read without a leader",
   "a plain write outlives a change of leader",
   "a write of unknown outcome took effect",
@@ -154,6 +157,7 @@ export const MACHINE_MARKS = [
   "a member is added",
   "a member is removed",
   "a node installs a snapshot",
+  "a stopping node finishes its snapshot",
   "a saved backup is restored",
   "the version of the machine is raised",
   "a command outlives the version of its node",

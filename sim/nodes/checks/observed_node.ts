@@ -115,6 +115,7 @@ export class ObservedNode implements ObservableNode {
   /** Reports the start, and all events until the end of the process. */
   start(): void {
     this.#followStorage();
+    this.#followSaving();
     this.#followReplica();
     this.#followStateMachine();
     this.#followTransport();
@@ -136,6 +137,25 @@ export class ObservedNode implements ObservableNode {
     const entries = store.recovered.entries.filter((entry): entry is Entry => !isCorrupt(entry));
     const found = { ticket: 0 as BatchId, hardState, entries, repairs: [] };
     this.#check((rules) => rules.onPersisted(this, found));
+  }
+
+  /** Counts the snapshots that begin before the node is told to stop, and end after that. */
+  #followSaving(): void {
+    const { store } = this.#parts;
+    const save = store.saveSnapshot.bind(store);
+    store.saveSnapshot = async (...args) => {
+      if (this.#run.isStopping) return await save(...args);
+      this.#run.onSaving();
+      try {
+        const meta = await save(...args);
+        if (this.#run.isStopping) this.#world.hit("a stopping node finishes its snapshot");
+        return meta;
+      } catch (error) {
+        const isAbandoned = (error as Error).name === "SnapshotAbandonedError";
+        if (isAbandoned) this.#world.hit("a stopping node abandons its snapshot");
+        throw error;
+      }
+    };
   }
 
   #followReplica(): void {

@@ -8,6 +8,8 @@
 //
 // I75: A node does not report that members have different contents at the same log index.
 //
+// I93: A node that stops cleanly leaves no unfinished snapshot of its own, unless its disk has failed.
+//
 // A violation:
 // 1. A peer closes its connection in the middle of a frame.
 // 2. The node does not catch the resulting error.
@@ -31,6 +33,7 @@ import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
 import type { LoopParts, StoreNode } from "@raftkv/server/internal";
 import { CorruptLogError } from "@raftkv/storage";
+import { SAVING_SNAPSHOT_NAME } from "@raftkv/storage/internal";
 import { BackupChecker } from "../checks/backups.ts";
 import type { Plan } from "../plan.ts";
 import type { Prng } from "../world/prng.ts";
@@ -300,6 +303,7 @@ export class Machine {
     this.drive.files.kill();
     this.past.onExit(run, { exit, isDiskFull: this.drive.isFull });
     this.#note(exit.kind === "failed" ? `exits: ${exit.error}` : `has ${exit.kind}`);
+    if (exit.kind === "stopped") this.#checkCleanStop(run);
     if (exit.kind !== "failed") return;
     if (this.#isOfDiskFault(String(exit.error)) && !(exit.error instanceof CorruptLogError)) {
       return this.#restartLater(run, exit.error);
@@ -311,6 +315,13 @@ export class Machine {
     if (REFUSALS.includes(name) && this.#mayBeRefused(run)) return;
     const rule = name === "NotAMemberError" || name === "RunsTwiceError" ? "place" : "exception";
     this.#site.world.fail(rule, `${this.name} (${this.nodeId}) exits: ${stackOf(exit.error)}`);
+  }
+
+  #checkCleanStop({ node, hasDiskFailed }: NodeRun): void {
+    // A start that was interrupted may not have removed what a crash had left.
+    if (node === null || hasDiskFailed) return;
+    if (!this.drive.files.fileNames(DATA).includes(SAVING_SNAPSHOT_NAME)) return;
+    this.#site.world.fail("cleanStop", `${this.name} leaves ${SAVING_SNAPSHOT_NAME} behind`);
   }
 
   /** Does what the service manager does after exit code 1. */

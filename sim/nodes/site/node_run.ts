@@ -65,6 +65,8 @@ export class NodeRun {
   seenMs = 0;
   /** Whether the node was told to stop, or has failed and is about to exit. */
   isStopping = false;
+  /** Called when the node begins to save a snapshot. */
+  onSaving: () => void = () => {};
   readonly #options: NodeRunOptions;
   readonly #start = new AbortController();
   readonly #ended = Promise.withResolvers<void>();
