@@ -18,7 +18,10 @@ const BASE_BYTES = 256 * MIB;
 /** The copies of a store that must fit: itself, a snapshot that is installed, garbage, and the log. */
 const MEMORY_TIMES = 4;
 
-/** The same two figures for the heap, which does not hold the log. Its limit includes the young generation. */
+/** The further copies that backups keep alive: two for slow downloads (../flow/pins.ts), one for the schedule. */
+const BACKUP_TIMES = 3;
+
+/** The base and the copies of a store in the heap, which does not hold the log. Its limit includes the young generation. */
 const HEAP_BASE_BYTES = 128 * MIB;
 const HEAP_TIMES = 3;
 
@@ -28,9 +31,16 @@ const ALLOWANCE_TIMES = 8;
 /** The buffers that V8 lets pile up before it collects them. */
 const GARBAGE_BYTES = 64 * MIB;
 
-/** Requests get a third of the memory above the smallest that the manual supports. */
+/** Requests get a third of the memory above this size. */
 const MEMORY_BYTES_MIN = 512 * MIB;
 const MEMORY_PER_ALLOWANCE = 3 * ALLOWANCE_TIMES;
+
+/**
+ * Beside a store up to this size, the runtime and a burst take less than the rule reserves for them. The
+ * storms of `deno task bench memory` check both figures.
+ */
+const SMALL_STORE_BYTES_MAX = 32 * MIB;
+const SMALL_BASE_BYTES = 384 * MIB;
 
 const QUOTA_BYTES_MIN = 8 * MIB;
 
@@ -42,10 +52,11 @@ export function allowanceWithin(memoryBytes: number): number {
 
 /** Returns the largest quota that fits into both limits, in whole MiB. */
 export function quotaWithin({ memoryBytes, heapBytes }: MemoryLimits): number {
-  const bytes = Math.min(
+  const storeBytes = Math.max(
     (memoryBytes - residentBytesMaxOf(0, allowanceWithin(memoryBytes))) / MEMORY_TIMES,
-    (heapBytes - HEAP_BASE_BYTES) / HEAP_TIMES,
+    Math.min((memoryBytes - SMALL_BASE_BYTES) / MEMORY_TIMES, SMALL_STORE_BYTES_MAX),
   );
+  const bytes = Math.min(storeBytes, (heapBytes - HEAP_BASE_BYTES) / HEAP_TIMES);
   return Math.max(QUOTA_BYTES_MIN, Math.floor(bytes / MIB) * MIB);
 }
 
@@ -53,10 +64,15 @@ export function quotaWithin({ memoryBytes, heapBytes }: MemoryLimits): number {
  * Returns the resident memory that the manual allows a node whose store has this size.
  *
  * @param allowanceBytes The allowance of the node, if its load has bursts of large requests.
+ * @param options `hasBackups` says that backups run while the store is overwritten quickly.
  */
-export function residentBytesMaxOf(storeBytes: number, allowanceBytes = 0): number {
+export function residentBytesMaxOf(
+  storeBytes: number,
+  allowanceBytes = 0,
+  { hasBackups = false }: { readonly hasBackups?: boolean } = {},
+): number {
   const burstBytes = allowanceBytes === 0 ? 0 : GARBAGE_BYTES + ALLOWANCE_TIMES * allowanceBytes;
-  return BASE_BYTES + MEMORY_TIMES * storeBytes + burstBytes;
+  return BASE_BYTES + (MEMORY_TIMES + (hasBackups ? BACKUP_TIMES : 0)) * storeBytes + burstBytes;
 }
 
 /** The budget of a node with plenty of memory. */

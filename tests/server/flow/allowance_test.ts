@@ -130,9 +130,9 @@ Deno.test("an idle keep-alive connection does not retain the last request's body
   }, { listener: { handle } });
 });
 
-Deno.test("the default quota and the request memory allowance together fit exactly into the node's memory", () => {
+Deno.test("from 576 MiB on, the default quota and the request memory allowance together fit exactly into the node's memory", () => {
   for (
-    const [memoryMiB, allowanceMiB] of [[512, 16], [2_048, 64], [6_656, 256], [
+    const [memoryMiB, allowanceMiB] of [[576, 16], [1_024, 21], [2_048, 64], [6_656, 256], [
       65_536,
       256,
     ]] as const
@@ -158,5 +158,16 @@ Deno.test("memory size flags accept binary units like MiB and reject other forma
   ]);
   for (const size of ["64MB", "1.5GiB", "MiB", "-1GiB", "1KiB", "9TiB"]) {
     assertThrows(() => load({ "quota-bytes": size }), Error, "KiB, MiB, GiB or TiB");
+  }
+});
+
+Deno.test("the default quota of a small machine grows with its memory, up to where the rule takes over", () => {
+  const quotaOf = (memoryMiB: number) =>
+    quotaWithin({ memoryBytes: memoryMiB * MIB, heapBytes: Infinity }) / MIB;
+  assertEquals([256, 416, 460, 512, 576, 580].map(quotaOf), [8, 8, 19, 32, 32, 33]);
+  for (let memoryMiB = 1; memoryMiB < 8_192; memoryMiB++) {
+    // The allowance grows in whole MiB, which can take one MiB of the quota back.
+    const isStep = allowanceWithin((memoryMiB + 1) * MIB) > allowanceWithin(memoryMiB * MIB);
+    assert(quotaOf(memoryMiB + 1) >= quotaOf(memoryMiB) - (isStep ? 1 : 0), `${memoryMiB} MiB`);
   }
 });

@@ -51,7 +51,7 @@ Deno.test("fitToMemory derives the default quota from memory and heap, and lower
   assertEquals(fitted(1_024, 4_096), [134, 33.5]);
   assertEquals(fitted(65_536, 4_096), [1_322, 64]);
   assertEquals(fitted(65_536, 54), [8, 8]);
-  assertEquals(fitted(65_536, 4_096, { "memory-bytes": "512MiB" }), [16, 8]);
+  assertEquals(fitted(65_536, 4_096, { "memory-bytes": "512MiB" }), [32, 8]);
   assertEquals(
     fitted(512, 54, { "quota-bytes": `${99 * MIB}`, "snapshot-log-bytes-min": `${80 * MIB}` }),
     [99, 80],

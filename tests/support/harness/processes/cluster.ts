@@ -1,7 +1,7 @@
 // A cluster of RaftKV in real processes.
 
 import { ProcessCluster } from "./process_cluster.ts";
-import { ServedNode, type ServedNodeOptions } from "./served_node.ts";
+import { MAIN, ServedNode, type ServedNodeOptions } from "./served_node.ts";
 import { until } from "../until.ts";
 
 /** The size of a cluster, and how its nodes start. */
@@ -72,12 +72,19 @@ export class Cluster extends ProcessCluster<ServedNode> {
   }
 
   /** Starts a node that joins the others, as the replacement of `replaces` if given. */
-  join(replaces?: ServedNode, flags: readonly string[] = []): ServedNode {
+  join(replaces?: ServedNode, flags: readonly string[] = [], main: string = MAIN): ServedNode {
     const { url } = this.network.vacantPlace(this.nodes);
     const place = replaces === undefined ? [] : ["--replaces", replaces.id];
     const origin = ["--join", this.urls.join(","), ...place];
     const dataDir = Deno.makeTempDirSync({ dir: this.directory });
-    const node = new ServedNode({ id: `at ${url}`, url, dataDir, origin, flags: this.#flags });
+    const node = new ServedNode({
+      id: `at ${url}`,
+      url,
+      dataDir,
+      origin,
+      flags: this.#flags,
+      main,
+    });
     this.nodes = [...this.nodes, node];
     node.start(flags);
     return node;
