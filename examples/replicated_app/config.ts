@@ -26,7 +26,9 @@ export type MemberOptions = OpenOptions & { readonly rootToken: string };
 /** Further options of the member, and their variables. */
 const OPTIONAL = {
   memoryBytes: "RAFTKV_MEMORY_BYTES",
+  quotaBytes: "RAFTKV_QUOTA_BYTES",
   backupDir: "RAFTKV_BACKUP_DIR",
+  backupIntervalMs: "RAFTKV_BACKUP_INTERVAL_MS",
   tlsCert: "RAFTKV_TLS_CERT",
   tlsKey: "RAFTKV_TLS_KEY",
   tlsCa: "RAFTKV_TLS_CA",

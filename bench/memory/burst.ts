@@ -2,7 +2,6 @@
 
 import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";
-import type { Cluster } from "../tests/support/harness/processes/cluster.ts";
 
 /** A client with one connection. */
 interface Client {
@@ -12,25 +11,36 @@ interface Client {
 
 type Open = (url: string, opened: AsyncDisposableStack) => Client | Promise<Client>;
 
-const CLIENTS = 256;
 const ATTEMPTS_MAX = 30;
 
-/** Has all clients write one key of 1 MB at the leader at once, and then read it. */
-export async function burst(cluster: Cluster, open: Open): Promise<void> {
-  const { url } = await cluster.leader();
+/** Has all clients write one key of 1 MB at once, and then read it, each as often as given. */
+export async function burst(
+  url: string,
+  open: Open,
+  { clients: length, writes, reads }: Record<"clients" | "writes" | "reads", number>,
+): Promise<void> {
   await using opened = new AsyncDisposableStack();
-  const clients = await Promise.all(Array.from({ length: CLIENTS }, () => open(url, opened)));
+  const clients = await Promise.all(Array.from({ length }, () => open(url, opened)));
   let repeats = 0;
-  for (const value of ["v".repeat(1_000_000), undefined]) {
+  for (const [value, rounds] of [["v".repeat(1_000_000), writes], [undefined, reads]] as const) {
     await Promise.all(clients.map(async (client) => {
-      for (let attempt = 1, failure; (failure = await client.ask(value)) !== undefined; attempt++) {
-        if (attempt === ATTEMPTS_MAX) throw new Error(`Cannot finish the burst: ${failure}`);
-        repeats++;
-        await setTimeout(attempt * 1_000 * Math.random());
+      for (let round = 0; round < rounds; round++) {
+        const failures = await askUntilServed(client, value);
+        repeats += failures;
       }
     }));
   }
-  console.log(`${2 * CLIENTS} requests took ${repeats} further attempts`);
+  console.log(`${length * (writes + reads)} requests took ${repeats} further attempts`);
+}
+
+/** Returns the number of failed attempts. */
+async function askUntilServed(client: Client, value: string | undefined): Promise<number> {
+  for (let attempt = 1;; attempt++) {
+    const failure = await client.ask(value);
+    if (failure === undefined) return attempt - 1;
+    if (attempt === ATTEMPTS_MAX) throw new Error(`Cannot finish the burst: ${failure}`);
+    await setTimeout(attempt * 1_000 * Math.random());
+  }
 }
 
 /** Opens a client of HTTP/1.1. */

@@ -1,0 +1,63 @@
+// The heaviest load of the memory benchmark: everything that costs memory, at the same time.
+
+import { setTimeout } from "node:timers/promises";
+import type { Site } from "./site.ts";
+import { burst, overHttp1 } from "./burst.ts";
+import { type KeyKind, Keys } from "./keys.ts";
+
+const STORM_MS_MAX = 20_000;
+/** Longer than an election timeout, so that the leader stops keeping the log for the follower. */
+const FROZEN_MS = 6_000;
+/** A smaller store is overwritten as often as one with this many keys. */
+const KEYS_MIN = 20_000;
+
+/**
+ * Fills the store, and overwrites it twice at full speed. A backup is downloaded slowly for three quarters of
+ * that. A follower misses the first seconds, and installs a snapshot while 64 clients write and read 1 MB.
+ */
+export async function storm(site: Site, kind: KeyKind): Promise<void> {
+  const leader = await site.leader();
+  const follower = site.nodes.find((node) => node !== leader)!;
+  const keys = await Keys.fill(leader.client, kind);
+  const [filled, endMs] = [keys.written, performance.now() + STORM_MS_MAX];
+  const forTurns = (turns: number) => () =>
+    keys.written < filled + turns * Math.max(keys.count, KEYS_MIN) && performance.now() < endMs;
+  const fallBehind = async () => {
+    follower.pause();
+    await setTimeout(FROZEN_MS);
+    // A node keeps the log behind its last snapshot but one.
+    for (let count = 0; count < 2; count++) await leader.client.takeSnapshot({ timeoutMs: 60_000 });
+    follower.resume();
+  };
+  await Promise.all([
+    keys.overwriteWhile(forTurns(2)),
+    downloadSlowlyWhile(leader.url, forTurns(1.5)),
+    fallBehind(),
+    setTimeout(FROZEN_MS).then(() =>
+      burst(leader.url, overHttp1, { clients: 64, writes: 6, reads: 4 })
+    ),
+  ]);
+  await site.settled();
+}
+
+/** Fills the store, and starts two slow downloads of a backup. It overwrites all keys after each. */
+export async function slowBackups(site: Site, kind: KeyKind): Promise<void> {
+  const { client, url } = await site.leader();
+  const keys = await Keys.fill(client, kind);
+  const downloads: Promise<void>[] = [];
+  for (let turn = 2; turn <= 4; turn++) {
+    if (turn > 2) downloads.push(downloadSlowlyWhile(url, () => keys.written < 4 * keys.count));
+    await keys.overwriteWhile(() => keys.written < turn * keys.count);
+  }
+  await Promise.all(downloads);
+}
+
+/** Reads ten chunks of a backup a second while `isSlow` holds, and then the rest at once. */
+async function downloadSlowlyWhile(url: string, isSlow: () => boolean): Promise<void> {
+  const { body } = await fetch(`${url}/v1/snapshot`);
+  try {
+    for await (const _ of body!) if (isSlow()) await setTimeout(100);
+  } catch {
+    console.log("The node has ended a slow download");
+  }
+}
