@@ -64,7 +64,7 @@ export class Snapshots {
    * next start finds the same state without it.
    */
   get isDispensable(): boolean {
-    return !this.#wasNeeded && !this.#policy.isShortOfRoom && !this.#policy.wasPutOff;
+    return !this.#wasNeeded && !this.#policy.isShortOfRoom && !this.#policy.wastesSpace;
   }
 
   /** Adds an operator's request. A snapshot that began earlier does not fulfil it, the next one does. */

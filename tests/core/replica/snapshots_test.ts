@@ -119,3 +119,19 @@ Deno.test("a snapshot is indispensable if earlier runs have left far more log th
   writing.propose("x".repeat(1_000));
   assertEquals([begun(writing), writing.replica.isSnapshotDispensable], [[2], true]);
 });
+
+// [S-11]
+Deno.test("a snapshot is indispensable while a far larger one is stored", () => {
+  const harness = order(alone(), 901);
+  const saveWith = (sizeBytes: number) => {
+    const meta = { ...snapshot([begun(harness).at(-1)!, 1]), sizeBytes };
+    harness.step({ kind: "snapshot_saved", meta });
+    harness.propose("a line");
+  };
+  saveWith(1_000_000_000);
+  assertEquals(order(harness, 902).replica.isSnapshotDispensable, true);
+  saveWith(1_000);
+  assertEquals([begun(harness).length, harness.replica.isSnapshotDispensable], [3, false]);
+  saveWith(1_000);
+  assertEquals(harness.replica.isSnapshotDispensable, true);
+});
