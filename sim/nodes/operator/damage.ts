@@ -66,7 +66,7 @@ export const ROTTEN_SNAPSHOT: Procedure = {
     }
     leader.past.ledger!.wasDamaged = true;
     rewrite(leader, namesOn(leader, ".bin").at(-1)!, (bytes) => flipped(bytes, prng));
-    machine.expectedReport = "Check the disk of its sender";
+    machine.expectedReports = ["Check the disk of its sender"];
     machine.start();
     await job.ready(machine);
     if (machine.run?.installs) site.world.hit("a leader replaces its damaged snapshot");

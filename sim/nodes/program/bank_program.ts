@@ -94,9 +94,10 @@ export class BankProgram implements Application {
     let hasLostState = false;
     const onLoss = () => {
       hasLostState = true;
-      host.expectedReport = "apply returned no state";
+      // Without its state, the node must also refuse a request for a snapshot.
+      host.expectedReports = ["apply returned no state", "The snapshot would not load"];
     };
-    host.expectedReport = null;
+    host.expectedReports = [];
     const bank = bankOf(release, { isCorrected: this.isCorrected, onApply, onLoss });
     const machine = bank.create();
     const node = await startMachineOn(machine, options.config, {

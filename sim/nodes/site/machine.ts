@@ -21,7 +21,7 @@
 //   a start.
 // - A node may skip a backup once `small-disk`, `full-disk` or `damaged-backup` has begun. It may
 //   report a backup that the run has damaged.
-// - A procedure may announce an exit or a report, in `expectedErrors` and `expectedReport`. The
+// - A procedure may announce an exit or a report, in `expectedErrors` and `expectedReports`. The
 //   decision to remove or replace a member does so.
 // - A stray, which is a node whose data directory does not belong to the current store, may exit
 //   because it is refused. So may an empty node that has old settings or has connected to a stray.
@@ -109,8 +109,8 @@ export class Machine {
   past = new PastState(0);
   /** The errors with which the node may exit. Each is a prefix of the text `Name: message`. */
   expectedErrors: readonly string[] = [];
-  /** A text that makes a reported internal error or failed backup acceptable if it contains it. */
-  expectedReport: string | null = null;
+  /** Texts that make a reported internal error or failed backup acceptable if it contains one. */
+  expectedReports: readonly string[] = [];
   /**
    * Whether the data directory does not belong to the current store, so its state does not count.
    */
@@ -283,7 +283,7 @@ export class Machine {
       run.hasDiskFailed = true;
       return;
     }
-    if (this.expectedReport !== null && detail.includes(this.expectedReport)) return;
+    if (this.expectedReports.some((text) => detail.includes(text))) return;
     this.#site.world.fail("exception", `${this.name} reports ${kind}: ${detail}`);
   }
 

@@ -1,10 +1,16 @@
 // Whole nodes with the state machine of a program.
 
-import { runSeeds } from "./run_seeds.ts";
+import { checkSeed, runSeeds } from "./run_seeds.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
   "simulated full nodes with a custom state machine violate no invariant",
   heavy,
   () => runSeeds("machine", 1, 2),
+);
+
+Deno.test(
+  "a node whose program has lost its state may refuse a request for a snapshot",
+  heavy,
+  async () => void await checkSeed("machine", 11600122),
 );
