@@ -31,8 +31,7 @@ export const ORDINARY_QUOTAS: ReadonlyMap<number, number> = new Map([
   [460, 60],
   [512, 72],
   [1_024, 224],
-  [2_048, 480],
-  [4_096, 1_024],
+  [2_048, 448],
 ]);
 
 /** The same for `examples/replicated_app` on 460 MiB. */
