@@ -30,7 +30,7 @@ const WAYS: Readonly<Record<string, readonly string[]>> = {
   "the image": permissionsFrom("Dockerfile", "ENTRYPOINT"),
   "the start script": permissionsFrom("deploy/raftkv", "exec "),
 };
-const FEWEST = permissionsFrom("docs/installation.md", "deno run --no-prompt");
+const FEWEST = permissionsFrom("docs/installation.md", "deno run --no-config");
 
 /** Runs a program that starts nodes, until the work with one of them is done. */
 async function withNode(
