@@ -177,6 +177,17 @@ Deno.test("concurrent writes all complete in call order if the client's session 
   assertEquals(revisions, revisions.toSorted((a, b) => a - b));
 });
 
+/** Returns a further handle of an embedded node, whose time limits run in virtual time. */
+function handleOf(node: RunningNode, time: VirtualTime): Kv {
+  return connect({
+    endpoints: [node.url],
+    discover: false,
+    timers: time,
+    ...PATIENT,
+    ...ownTransport(node as StoreNode, {} as Wording, time),
+  });
+}
+
 /** Delays the next call that takes one of the two ways into a node. `ended` resolves when it has returned. */
 function holdNextCall(node: RunningNode, way: "sendDirect" | "fetch") {
   const target = way === "fetch" ? node : (node as StoreNode).api;
@@ -197,13 +208,7 @@ for (const [way, bytes] of [["sendDirect", 40_000], ["fetch", 300_000]] as const
     Deno.test(`a put of ${bytes} bytes that ${ending} inside the node rejects at once, and does not overwrite the next`, async () => {
       await using store = await RaftKV.open(PATIENT);
       const time = new VirtualTime();
-      await using kv = connect({
-        endpoints: [store.node.url],
-        discover: false,
-        timers: time,
-        ...PATIENT,
-        ...ownTransport(store.node as StoreNode, {} as Wording, time),
-      });
+      await using kv = handleOf(store.node, time);
       await kv.put("draft", "first");
       const { arrived, release, ended } = holdNextCall(store.node, way);
       const caller = new AbortController();
@@ -253,13 +258,7 @@ for (const [workers, bytes] of [[16, 500_000], [500, 2_000]] as const) {
 Deno.test("a burst of writes waits once for a watch that does not start, not once for each write", async () => {
   await using store = await RaftKV.open(PATIENT);
   const time = new VirtualTime();
-  await using kv = connect({
-    endpoints: [store.node.url],
-    discover: false,
-    timers: time,
-    ...PATIENT,
-    ...ownTransport(store.node as StoreNode, {} as Wording, time),
-  });
+  await using kv = handleOf(store.node, time);
   await kv.put("key", 0);
   const { arrived, release } = holdNextCall(store.node, "fetch");
   const event = kv.watch({ key: "key" })[Symbol.asyncIterator]().next();
