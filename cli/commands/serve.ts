@@ -2,7 +2,6 @@
 
 import type { ConfigSources } from "@raftkv/server";
 import { reasonOf, UsageError } from "../failures.ts";
-import { reportOf } from "./cluster/node_report.ts";
 import { checkNotInProject } from "./cluster/node_directories.ts";
 import { NodeLog } from "./cluster/node_log.ts";
 import { readInput } from "../context.ts";
@@ -206,15 +205,13 @@ async function runNode(
   const { loadNodeConfig, startNode } = await loadServer();
   const config = { ...loadNodeConfig(sources), foundMemoryBytes };
   if (config.dataDirectory !== null) checkNotInProject(config.dataDirectory, invocation.context);
-  log.node = config.id;
-  log.level = config.logLevel ?? "info";
+  log.configure({ node: config.id, level: config.logLevel ?? "info" });
   const giveUp = new AbortController();
   const starting = startNode(config, {
     signal: giveUp.signal,
     onEvent: (event) => {
-      if ("nodeId" in event) log.node = event.nodeId;
       // The command itself reports a failure, once.
-      if (event.kind !== "failed") log.print(reportOf(event));
+      if (event.kind !== "failed") log.add(event);
     },
   });
   const node = await Promise.race([starting, stopped]);

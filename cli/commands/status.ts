@@ -9,7 +9,7 @@ import {
   type NodeStatusJson,
 } from "@raftkv/core/api";
 import { nameOf } from "@raftkv/core/raft";
-import { describeSkew } from "./cluster/node_report.ts";
+import { describeSkew } from "@raftkv/server/log/internal";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";

@@ -1,51 +1,71 @@
 // The log of `raftkv serve`.
 
-import type { LogLevel } from "@raftkv/server";
+import type { NodeEvent } from "@raftkv/server";
+import {
+  EventLog,
+  type EventLogOptions,
+  formatLine,
+  type LogLine,
+  type NodeReport,
+} from "@raftkv/server/log/internal";
 import type { Invocation } from "../../command.ts";
 import { priorityPrefix } from "../../terminal/priority.ts";
-import { describeReport, LEVELS, type NodeReport } from "./node_report.ts";
-
-const ORDER: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
 /** Most lines that wait for a slow reader before those about requests are dropped. Others get twice that. */
 const WAITING_MAX = 10_000;
 
+type Settings = Pick<EventLogOptions, "level" | "node">;
+
 /** Prints the events of a node as lines with time, level and node, in their order. */
 export class NodeLog {
-  /** The id of the node; null until it is known. */
-  node: string | null = null;
-  /** The least level to print. */
-  level: LogLevel = "info";
   readonly #invocation: Invocation<"supervised">;
+  #events: EventLog;
   #writing: Promise<void> = Promise.resolve();
   #waiting = 0;
 
   constructor(invocation: Invocation<"supervised">) {
     this.#invocation = invocation;
+    this.#events = this.#eventLogOf({ level: "info", node: null });
   }
 
-  /** Prints a line if its level is high enough. A supervisor needs all. */
+  /** Sets the least level to print and the id of the node, once its settings have been read. */
+  configure(settings: Settings): void {
+    this.#events = this.#eventLogOf(settings);
+  }
+
+  /** Prints an event if its level is high enough. */
+  add(event: NodeEvent): void {
+    this.#events.add(event);
+  }
+
+  /** Prints a report if its level is high enough. */
   print(report: NodeReport): void {
-    const { output, flags, context: { stdout } } = this.#invocation;
-    const level = LEVELS[report.event];
-    if (ORDER.indexOf(level) < ORDER.indexOf(this.level) && !flags.has("supervised")) return;
-    if (this.#waiting >= (level === "debug" ? WAITING_MAX : 2 * WAITING_MAX)) return;
-    const time = new Date().toISOString();
-    const json = { ...report, time, level, node: this.node };
-    // A reason may quote a file or another node.
-    const message = describeReport(report, this.node ?? null).replaceAll(/\p{Cc}+/gu, " ");
-    const text = `${level.toUpperCase().padEnd(5)} ${this.node ?? "-"} ${message}`;
-    const line = { json, text: stdout.keepsTime === true ? text : `${time} ${text}` };
-    this.#waiting++;
-    this.#writing = this.#writing
-      .then(() => output.result(line, priorityPrefix(stdout, level)))
-      // If the reader of the output has exited, the node continues.
-      .catch(() => {})
-      .finally(() => this.#waiting--);
+    this.#events.addReport(report);
   }
 
   /** Waits until all lines are written. */
   async flush(): Promise<void> {
     await this.#writing;
+  }
+
+  #eventLogOf({ level, node }: Settings): EventLog {
+    // A supervisor needs all lines.
+    const least = this.#invocation.flags.has("supervised") ? "debug" : level;
+    return new EventLog({ level: least, node, write: (line) => this.#write(line) });
+  }
+
+  #write(line: LogLine): void {
+    const { output, context: { stdout } } = this.#invocation;
+    const { report, level, node } = line;
+    if (this.#waiting >= (level === "debug" ? WAITING_MAX : 2 * WAITING_MAX)) return;
+    const time = new Date();
+    const json = { ...report, time: time.toISOString(), level, node };
+    const text = formatLine(line, stdout.keepsTime === true ? null : time);
+    this.#waiting++;
+    this.#writing = this.#writing
+      .then(() => output.result({ json, text }, priorityPrefix(stdout, level)))
+      // If the reader of the output has exited, the node continues.
+      .catch(() => {})
+      .finally(() => this.#waiting--);
   }
 }

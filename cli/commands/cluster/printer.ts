@@ -1,11 +1,11 @@
 // Prints the events of a local cluster, each once, after the id of its node.
 
 import { nameOf } from "@raftkv/core/raft";
+import { describeReport, type NodeReport } from "@raftkv/server/log/internal";
 import { describeSeconds } from "../../parse/units.ts";
 import type { Output } from "../../terminal/output.ts";
 import type { Style } from "../../terminal/style.ts";
 import type { Readiness } from "./first_leader.ts";
-import { describeReport, type NodeReport } from "./node_report.ts";
 import { type ClusterPlan, hasDefaultUrls, type PlannedNode } from "./plan.ts";
 import { shellsOf } from "./shells.ts";
 import type { ClusterEvent } from "./supervisor.ts";

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import type { LogLevel } from "@raftkv/server";
 import { NodeLog } from "../../../cli/commands/cluster/node_log.ts";
 import { LEVELS, type NodeReport } from "../../../cli/commands/cluster/node_report.ts";
 import type { Invocation } from "../../../cli/command.ts";
@@ -10,15 +11,13 @@ const LOST: NodeReport = { event: "leader_lost", leader: "n2", term: 7 };
 
 async function linesOf(
   reports: readonly NodeReport[],
-  { level = "debug", keepsTime = false }: { level?: NodeLog["level"]; keepsTime?: boolean } = {},
+  { level = "debug", keepsTime = false }: { level?: LogLevel; keepsTime?: boolean } = {},
 ): Promise<readonly string[]> {
   const lines: string[] = [];
   const output = { result: ({ text }: { text: string }) => lines.push(text) };
   const invocation = { output, flags: new Set(), context: { stdout: { keepsTime } } };
-  const log = Object.assign(new NodeLog(invocation as unknown as Invocation<"supervised">), {
-    node: "n1",
-    level,
-  });
+  const log = new NodeLog(invocation as unknown as Invocation<"supervised">);
+  log.configure({ node: "n1", level });
   for (const report of reports) log.print(report);
   await log.flush();
   return lines;

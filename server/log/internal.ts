@@ -1,0 +1,11 @@
+/**
+ * The log of a node, for the command line and embedded nodes. It does not load the server, and
+ * promises no compatibility.
+ *
+ * @module
+ */
+
+export { EventLog, type EventLogOptions, formatLine, type LogLine } from "./event_log.ts";
+export { LEVELS } from "./levels.ts";
+export { type NodeReport, reportOf } from "./reports.ts";
+export { describeReport, describeSkew } from "./sentences.ts";

@@ -1,0 +1,47 @@
+// The level at which a node logs each event.
+
+import type { LogLevel } from "../config/config.ts";
+import type { NodeReport } from "./reports.ts";
+
+/** The level of each event. */
+export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
+  request: "debug",
+  applied: "debug",
+  started: "info",
+  reading: "info",
+  repaired: "info",
+  snapshot_installed: "info",
+  has_room: "info",
+  joined: "info",
+  catching_up: "info",
+  votes: "info",
+  leader_elected: "info",
+  peer_up: "info",
+  reloaded: "info",
+  stopped: "info",
+  cluster_version: "info",
+  clocks_agree: "info",
+  contents_agree: "info",
+  memory_ok: "info",
+  backup_saved: "info",
+  stall_ended: "info",
+  stalled: "warn",
+  memory_high: "warn",
+  clock_skew: "warn",
+  joining: "warn",
+  awaits_promotion: "warn",
+  list_ignored: "warn",
+  leader_lost: "warn",
+  peer_down: "warn",
+  refusing: "warn",
+  unprotected: "warn",
+  not_reloaded: "warn",
+  faulty_credentials: "warn",
+  damaged: "error",
+  contents_differ: "error",
+  short_of_room: "error",
+  memory_full: "error",
+  backup_failed: "error",
+  internal_error: "error",
+  failed: "error",
+};

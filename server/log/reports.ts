@@ -1,0 +1,82 @@
+// The events of a node in the form of its log. `raftkv serve --json` prints them, and a supervisor reads them.
+
+import type { NodeEvent } from "../monitor/node_events.ts";
+
+/** One log line of a node. */
+export type NodeReport =
+  | {
+    readonly event: "started";
+    readonly url: string;
+    readonly recovered: number;
+    /** The process id of the node. */
+    readonly pid: number;
+  }
+  | { readonly event: "reading"; readonly bytesRead: number; readonly bytesTotal: number }
+  | { readonly event: "damaged"; readonly lostEntries: number; readonly isStateLost: boolean }
+  | { readonly event: "repaired" }
+  | { readonly event: "short_of_room" }
+  | { readonly event: "has_room" }
+  | { readonly event: "joining"; readonly url: string; readonly problem: string }
+  | { readonly event: "joined"; readonly node: string; readonly cluster: string }
+  | {
+    readonly event: "catching_up";
+    readonly appliedIndex: number;
+    readonly commitIndex: number;
+  }
+  | AsReport<Extract<NodeEvent, { kind: "awaits_promotion" | "list_ignored" }>>
+  | { readonly event: "votes" }
+  | { readonly event: "leader_elected"; readonly leader: string; readonly term: number }
+  | {
+    readonly event: "leader_lost";
+    readonly leader: string;
+    readonly term: number;
+    /** The reason why the node itself has stepped down. */
+    readonly reason?: string;
+  }
+  | AsReport<Extract<NodeEvent, { kind: "stalled" | "stall_ended" }>>
+  | { readonly event: "peer_up"; readonly peer: string }
+  | { readonly event: "peer_down"; readonly peer: string; readonly reason: string }
+  | AsReport<
+    Extract<
+      NodeEvent,
+      { kind: "refusing" | "unprotected" | "reloaded" | "not_reloaded" | "request" | "applied" }
+    >
+  >
+  | AsReport<Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>>
+  | AsReport<Extract<NodeEvent, { kind: `memory_${string}` | `contents_${string}` }>>
+  | { readonly event: "faulty_credentials"; readonly reason: string }
+  | AsReport<Extract<NodeEvent, { kind: `backup_${string}` | "snapshot_installed" }>>
+  | { readonly event: "internal_error"; readonly message: string }
+  | { readonly event: "failed"; readonly message: string }
+  | { readonly event: "stopped" };
+
+/** An event with all its fields. */
+type AsReport<Event> = Event extends { readonly kind: infer Kind }
+  ? Omit<Event, "kind"> & { readonly event: Kind }
+  : never;
+
+/** Returns the log line of an event. */
+export function reportOf(event: NodeEvent): NodeReport {
+  switch (event.kind) {
+    case "started":
+      return { event: "started", url: event.url, recovered: event.recovered, pid: Deno.pid };
+    case "joined":
+      return { event: "joined", node: event.nodeId, cluster: event.clusterId };
+    case "leader_elected":
+    case "leader_lost": {
+      const { kind, leaderId, ...fields } = event;
+      return { event: kind, leader: leaderId, ...fields };
+    }
+    case "internal_error":
+    case "failed":
+      return { event: event.kind, message: messageOf(event.error) };
+    default: {
+      const { kind, ...fields } = event;
+      return { event: kind, ...fields } as NodeReport;
+    }
+  }
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,202 @@
+// The sentences of a node's log.
+
+import { describeMemory } from "@raftkv/core/api";
+import { explainStepDown } from "@raftkv/core/api/step-down/internal";
+import type { NodeReport } from "./reports.ts";
+
+const MEMORY_LEVELS = { memory_ok: "ok", memory_high: "high", memory_full: "full" } as const;
+
+/** Returns a log line as text. */
+export function describeReport(report: NodeReport, node: string | null): string {
+  switch (report.event) {
+    case "started":
+      return `started on ${report.url} as process ${report.pid}, ` +
+        `with ${counted(report.recovered, "log entry", "log entries")}`;
+    case "reading":
+      return describeReading(report);
+    case "damaged":
+      return describeDamage(report);
+    case "repaired":
+      return "the damaged data is repaired";
+    case "short_of_room":
+      return "disk full: accepts only writes that free space";
+    case "memory_ok":
+    case "memory_high":
+    case "memory_full":
+      return `the ${describeMemory({ ...report, level: MEMORY_LEVELS[report.event] })}`;
+    case "has_room":
+      return "the disk has space again";
+    case "joining":
+    case "joined":
+    case "catching_up":
+    case "awaits_promotion":
+    case "list_ignored":
+    case "votes":
+      return describeJoining(report);
+    case "leader_elected":
+    case "leader_lost":
+    case "peer_up":
+    case "peer_down":
+    case "clock_skew":
+    case "clocks_agree":
+    case "contents_differ":
+    case "contents_agree":
+    case "cluster_version":
+    case "snapshot_installed":
+      return describeCluster(report, node);
+    case "stalled":
+    case "stall_ended":
+      return describeStall(report);
+    case "unprotected":
+      return report.lacks === "tokens"
+        ? "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable"
+        : "data and tokens may cross the network unencrypted; for TLS, see: raftkv certs --help";
+    case "reloaded":
+      return `uses the new ${report.what}`;
+    case "not_reloaded":
+      return `keeps the old ${report.what}: ${report.reason}`;
+    case "faulty_credentials":
+      return report.reason;
+    case "request":
+    case "applied": {
+      const { event, ...fields } = report;
+      return [event, ...describeFields(fields)].join(" ");
+    }
+    case "backup_saved":
+      return `saved a backup of revision ${report.revision} to ${report.file}`;
+    case "backup_failed":
+      return `cannot save a backup: ${report.reason}`;
+    case "refusing":
+      return `cannot accept all connections: ${report.reason}`;
+    case "internal_error":
+      return `continues after an internal error: ${report.message}`;
+    case "failed":
+      return `failed: ${report.message}`;
+    case "stopped":
+      return "stopped";
+  }
+}
+
+function describeStall(
+  { event, what, peer, waitedMs }: Extract<NodeReport, { event: "stalled" | "stall_ended" }>,
+): string {
+  const awaited = {
+    sync: "its disk to finish a sync",
+    commit: "a majority to commit an entry",
+    follower: `${peer} to store an entry`,
+  }[what];
+  const seconds = Math.round(waitedMs / 1_000);
+  return event === "stalled"
+    ? `has waited ${seconds} s for ${awaited}`
+    : `no longer waits for ${awaited}, after ${seconds} s`;
+}
+
+/** Returns a warning about the clock of a peer. */
+export function describeSkew(
+  { peer, skewMs }: { readonly peer: string; readonly skewMs: number },
+  observer = "this node",
+): string {
+  const seconds = (Math.abs(skewMs) / 1_000).toLocaleString("en-US", { maximumFractionDigits: 1 });
+  const side = skewMs > 0 ? "ahead of" : "behind";
+  return `the clock of ${peer} is ${seconds} s ${side} that of ${observer}: check NTP on both hosts`;
+}
+
+type ClusterEvent = `${
+  | "leader"
+  | "peer"
+  | "clock"
+  | "clocks"
+  | "contents"
+  | "cluster"
+  | "snapshot"}_${string}`;
+
+function describeCluster(
+  report: Extract<NodeReport, { event: ClusterEvent }>,
+  node: string | null,
+): string {
+  switch (report.event) {
+    case "leader_elected":
+      return `${report.leader} leads in term ${report.term}`;
+    case "leader_lost":
+      if (report.leader === node) {
+        return explainStepDown(`stepped down, and is in term ${report.term}`, report.reason);
+      }
+      return `lost its leader ${report.leader} in term ${report.term}`;
+    case "peer_up":
+      return `connected to ${report.peer}`;
+    case "peer_down":
+      return `no connection to ${report.peer}: ${report.reason}`;
+    case "clock_skew":
+      return describeSkew(report);
+    case "clocks_agree":
+      return `the clock of ${report.peer} agrees again`;
+    case "contents_differ":
+      return `the contents differ: ${report.sides.map((ids) => ids.join(", ")).join(" against ")}`;
+    case "contents_agree":
+      return "the contents of the members agree again";
+    case "cluster_version":
+      return `the cluster version is ${report.version}`;
+    case "snapshot_installed":
+      return `installed a snapshot of the leader: ${counted(report.sizeBytes, "byte")}, ` +
+        `up to entry ${report.index.toLocaleString("en-US")}`;
+  }
+}
+
+function describeJoining(
+  report: Extract<NodeReport, { event: JoiningEvent }>,
+): string {
+  switch (report.event) {
+    case "joining":
+      return `waiting to join the cluster: ${report.url}: ${report.problem}`;
+    case "joined":
+      return `joined cluster ${report.cluster} as ${report.node}, a learner`;
+    case "catching_up":
+      return describeProgress(report);
+    case "awaits_promotion":
+      return `stays a learner: ${report.problem}`;
+    case "list_ignored":
+      return `ignores --cluster: ${report.problem}`;
+    case "votes":
+      return "caught up and became a voter";
+  }
+}
+
+type JoiningEvent =
+  | "joining"
+  | "joined"
+  | "catching_up"
+  | "awaits_promotion"
+  | "list_ignored"
+  | "votes";
+
+function describeDamage(
+  { isStateLost, lostEntries }: Extract<NodeReport, { event: "damaged" }>,
+): string {
+  return isStateLost
+    ? "damaged snapshot: votes, and waits for a snapshot from the leader"
+    : `${counted(lostEntries, "damaged log entry", "damaged log entries")}: votes, ` +
+      "but cannot lead until other nodes have sent them";
+}
+
+function describeFields(fields: object): readonly string[] {
+  return Object.entries(fields).filter(([, value]) => value).map((pair) => pair.join("="));
+}
+
+function describeReading(
+  { bytesRead, bytesTotal }: { readonly bytesRead: number; readonly bytesTotal: number },
+): string {
+  const percent = Math.floor(100 * bytesRead / Math.max(1, bytesTotal));
+  return `reading its data: ${percent}% of ${Math.ceil(bytesTotal / 1e6)} MB`;
+}
+
+function describeProgress(
+  { appliedIndex, commitIndex }: Extract<NodeReport, { event: "catching_up" }>,
+): string {
+  const percent = commitIndex === 0 ? 0 : Math.floor(100 * appliedIndex / commitIndex);
+  const [have, all] = [appliedIndex, commitIndex].map((index) => index.toLocaleString("en-US"));
+  return `catching up: ${percent}% (entry ${have} of ${all})`;
+}
+
+function counted(count: number, singular: string, plural = `${singular}s`): string {
+  return `${count} ${count === 1 ? singular : plural}`;
+}
