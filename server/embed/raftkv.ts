@@ -1,11 +1,6 @@
 // Opens nodes in this process.
 
-import {
-  DirectoryInUseError,
-  type NodeEvent,
-  type RunningNode,
-  type StartOptions,
-} from "@raftkv/server";
+import type { NodeEvent, RunningNode, StartOptions } from "@raftkv/server";
 import { startEmbeddedNode } from "@raftkv/server/embedded/internal";
 import {
   connect,
@@ -22,8 +17,8 @@ import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import type { OpenOptions } from "./options.ts";
 import { ownTransport } from "./own_transport.ts";
 import { type NodeSetup, readOptions } from "./read_options.ts";
+import { CONNECT_TO_OWNER, throwWithAdvice } from "./second_opener.ts";
 import { type OnEvent, useNode } from "./shared_nodes.ts";
-import { rewrite } from "./wording.ts";
 
 /**
  * The key-value store of a node in this process. Closing it closes the node. If the node ends by
@@ -128,18 +123,6 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
   },
 };
 
-/** Returns a function that throws an error again, and tells a second opener of a directory what to do. */
-function throwWithAdvice(advice: string): (error: unknown) => never {
-  return (error) => {
-    if (error instanceof DirectoryInUseError && !error.message.endsWith(OWNER_GUIDE)) {
-      rewrite(error, `${error.message}. ${advice}: ${OWNER_GUIDE}`);
-    }
-    throw error;
-  };
-}
-
-const OWNER_GUIDE = "see docs/guides/embedding.md#one-owner-for-each-directory";
-
 /** Opens a client that uses a node until it is closed. */
 async function withNode<Store extends object>(
   setup: NodeSetup,
@@ -153,9 +136,7 @@ async function withNode<Store extends object>(
       startWith((start) => startEmbeddedNode(config, start), { ...setup, listeners }),
     onEvent: options.onEvent,
     isShared: options.isShared,
-  }).catch(
-    throwWithAdvice("Let one owner open it with `listen`, and let the others connect to it"),
-  );
+  }).catch(throwWithAdvice(CONNECT_TO_OWNER));
   try {
     const client = await open({
       endpoints: [node.url],

@@ -10,7 +10,7 @@ import {
   type Setting,
   variableOf,
 } from "@raftkv/server";
-import { ROOT_TOKEN } from "@raftkv/server/config/internal";
+import { ROOT_TOKEN, SettingReader } from "@raftkv/server/config/internal";
 import { inSettings, optionOf, SETTINGS, spellingsOf, warnOfUnknownNames } from "./option_names.ts";
 import type { OpenOptions } from "./options.ts";
 import { Wording } from "./wording.ts";
@@ -25,7 +25,7 @@ export interface NodeSetup {
 
 /** The value of a setting. */
 interface Given {
-  /** Its name in the program: `heal` or `settings.heal`. */
+  /** Its name in the program: `heal`, `settings.heal` or `RAFTKV_HEAL`. */
   readonly source: string;
   /** Its text, as a flag would have it. */
   readonly text: string;
@@ -34,8 +34,22 @@ interface Given {
 /** The given settings, by the names of their flags. */
 type GivenSettings = ReadonlyMap<string, Given>;
 
+/** The settings of a program, each of which is valid by itself. */
+export interface Settings {
+  readonly given: GivenSettings;
+  readonly wording: Wording;
+}
+
+/** The other inputs of {@linkcode readSettings}. */
+interface Context {
+  /** The options that only this call has. */
+  readonly further?: readonly string[];
+  /** The `RAFTKV_*` variables, which override the options; null if the program reads none. */
+  readonly variables?: Readonly<Record<string, string | undefined>> | null;
+}
+
 /**
- * Checks the options, and warns of those that it does not know.
+ * Returns the node that the options describe, and warns of those that it does not know.
  *
  * @param further The options that only this call has.
  * @throws {TypeError} if the options or `settings` are not an object
@@ -45,20 +59,7 @@ export function readOptions(
   options: OpenOptions<TokenSource>,
   further: readonly string[] = [],
 ): NodeSetup {
-  if (!isRecord(options)) {
-    throw new TypeError(`Expected options, such as { directory: "./data" }: ${shown(options)}`);
-  }
-  if (options.settings !== undefined && !isRecord(options.settings)) {
-    throw new TypeError("Expected `settings` to be an object, such as { heartbeatMs: 50 }");
-  }
-  warnOfUnknownNames(options, further);
-  const given = new Map<string, Given>();
-  for (const setting of SETTINGS) {
-    const found = readSetting(options, setting);
-    if (found !== null) given.set(setting.name, found);
-  }
-  checkProtections(options, given);
-  const wording = new Wording(new Map(given.entries().map(([name, { source }]) => [name, source])));
+  const { given, wording } = readSettings(options, { further });
   try {
     const opensPort = given.has("listen") || given.has("cluster");
     return { config: configOf(given), opensPort, wording };
@@ -67,7 +68,42 @@ export function readOptions(
   }
 }
 
-function configOf(given: GivenSettings): NodeConfig {
+/**
+ * Collects the settings from options and variables, and warns of unknown options.
+ *
+ * @throws {TypeError} if the options or `settings` are not an object
+ * @throws {ConfigError} if a value is invalid
+ */
+export function readSettings(
+  options: OpenOptions<TokenSource>,
+  { further = [], variables = null }: Context,
+): Settings {
+  if (!isRecord(options)) {
+    throw new TypeError(`Expected options, such as { directory: "./data" }: ${shown(options)}`);
+  }
+  if (options.settings !== undefined && !isRecord(options.settings)) {
+    throw new TypeError("Expected `settings` to be an object, such as { heartbeatMs: 50 }");
+  }
+  warnOfUnknownNames(options, further);
+  const reader = new SettingReader({ flags: {}, env: variables ?? {}, file: null }, SETTINGS);
+  const given = new Map<string, Given>();
+  for (const setting of SETTINGS) {
+    const option = readSetting(options, setting);
+    const source = variableOf(setting.name);
+    const found = reader.read(setting) === null ? option : { source, text: variables![source]! };
+    if (found !== null) given.set(setting.name, found);
+  }
+  checkProtections(options, given);
+  const written = new Map(given.entries().map(([name, { source }]) => [name, source]));
+  return { given, wording: new Wording(written, variables === null ? "options" : "variables") };
+}
+
+/**
+ * Returns the configuration of a node. Errors name the settings by their flags.
+ *
+ * @throws {ConfigError} if two settings contradict each other
+ */
+export function configOf(given: GivenSettings): NodeConfig {
   const flags: Record<string, string> = { data: MEMORY };
   for (const [name, { text }] of given) flags[name] = text;
   // There is no flag for the secret.

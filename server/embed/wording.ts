@@ -1,29 +1,47 @@
 // A node words its messages for `raftkv serve`, and names settings by their flags. Every message that
-// reaches an embedding program passes through here, and then names the program's options.
+// reaches an embedding program passes through here, and then names the program's options or variables.
 
-import type { NodeEvent } from "@raftkv/server";
+import { type NodeEvent, variableOf } from "@raftkv/server";
 import { optionOf, SETTINGS } from "./option_names.ts";
 
 /** The fields of errors and events that hold a message, or the source of a setting. */
 const TEXT_FIELDS = ["message", "source", "reason", "problem"];
 
-/** Replaces the flags in messages by the names of options. */
+/** The way in which a message names the settings that the program has not given. */
+export type Naming = keyof typeof NAMINGS;
+
+const NAMINGS = {
+  options: {
+    nameOf: optionOf,
+    healing: "`heal: true`",
+    replacing: '`{ join: [URL], replaces: "$1", advertise: "$2" }`',
+  },
+  variables: {
+    nameOf: ({ name }: { readonly name: string }) => variableOf(name),
+    healing: "`RAFTKV_HEAL=on`",
+    replacing: "`RAFTKV_JOIN=URL RAFTKV_REPLACES=$1 RAFTKV_ADVERTISE=$2`",
+  },
+};
+
+/** Replaces the flags in messages by the names of options or variables. */
 export class Wording {
   /** The name of each setting in the program, by its flag. */
   readonly #names: ReadonlyMap<string, string>;
+  readonly #naming: typeof NAMINGS[Naming];
 
   /** @param written The names under which the program has given settings, by their flags. */
-  constructor(written: ReadonlyMap<string, string>) {
-    const options = SETTINGS.map((setting) => [setting.name, optionOf(setting)] as const);
-    this.#names = new Map([...options, ...written]);
+  constructor(written: ReadonlyMap<string, string>, naming: Naming = "options") {
+    this.#naming = NAMINGS[naming];
+    const names = SETTINGS.map((setting) => [setting.name, this.#naming.nameOf(setting)] as const);
+    this.#names = new Map([...names, ...written]);
   }
 
   /** Rewords a message. It keeps quoted values, and the flags of other commands than `serve`. */
   ofText(text: string): string {
     return text
       .replace(/\bRAFTKV_SECRET\b(?!")/, "--secret")
-      .replace("--heal on", "`heal: true`")
-      .replace(REPLACE_COMMAND, '`{ join: [URL], replaces: "$1", advertise: "$2" }`')
+      .replace("--heal on", this.#naming.healing)
+      .replace(REPLACE_COMMAND, this.#naming.replacing)
       .replace(SOURCE, (found, lead, flag) => {
         const name = this.#names.get(flag);
         return name === undefined ? found : lead + name;

@@ -1,0 +1,80 @@
+// The rules by which the configuration of a member differs from that of `RaftKV.open`. Errors name the
+// settings by their flags, and the caller rewords them.
+
+import { ConfigError, type NodeConfig } from "@raftkv/server";
+import { isUnspecified, urlOfAddress } from "@raftkv/server/config/internal";
+import { configOf, type Settings } from "../read_options.ts";
+
+/** The settings that have no default, since those of `raftkv serve` and `RaftKV.open` differ. */
+const REQUIRED = {
+  data: 'A member needs a data directory, such as "./data"',
+  listen: 'A member needs an address to listen on, such as "127.0.0.1:8091"',
+};
+
+/** The credentials that a member always has. Each may also come from a file. */
+const CREDENTIALS = { "secret": "secret", "root-token": "root token" };
+
+/**
+ * Returns the configuration of a member.
+ *
+ * @throws {ConfigError} if a required setting is missing, or two settings contradict each other
+ */
+export function memberConfigOf(
+  { given }: Settings,
+  { hasClientCertificate }: { readonly hasClientCertificate: boolean },
+): NodeConfig {
+  for (const [name, reason] of Object.entries(REQUIRED)) {
+    if (!given.has(name)) throw new ConfigError(`--${name}`, reason);
+  }
+  const missing = Object.entries(CREDENTIALS)
+    .filter(([name]) => !given.has(name) && !given.has(`${name}-file`));
+  const random = missing.map(([name]) =>
+    [name, { source: name, text: crypto.randomUUID() }] as const
+  );
+  const config = configOf(new Map([...given, ...random]));
+
+  // Peers would refuse a random secret. A random token would enable authentication for the whole
+  // cluster, and lock its other clients out.
+  const [name, what] = missing[0] ?? [];
+  if (name !== undefined && (config.join.length > 0 || config.members.length > 1)) {
+    throw new ConfigError(`--${name}`, `Not set: Give all members of a cluster the same ${what}`);
+  }
+  if (config.tls?.mode === "mutual" && !hasClientCertificate) {
+    const reason =
+      "With mutual TLS, the app needs a certificate too: Pass `clientTls: { cert, key }`";
+    throw new ConfigError("--tls-mode", reason);
+  }
+  return config;
+}
+
+/**
+ * Refuses a sole member that was told to join. A node with data ignores `join`, so a copy of the app that
+ * once ran alone would serve a second store.
+ *
+ * @throws {ConfigError} if the configuration has `join`
+ */
+export function checkSoleMember({ join, dataDirectory }: NodeConfig): void {
+  if (join.length === 0) return;
+  throw new ConfigError(
+    "--join",
+    `The store in "${dataDirectory}" has no other member, and this may be its only copy. To run it, ` +
+      "also after a shrink or a recovery, remove this setting until other members have joined it. " +
+      "To join another store, set --data to a new directory",
+  );
+}
+
+/**
+ * Returns the URL at which the app reaches its member. The advertised URL may lead through a NAT that
+ * the host itself cannot use, so the app dials it only if it needs the name in the certificate.
+ */
+export function endpointOf(
+  { tls, host }: NodeConfig,
+  { url, port }: { readonly url: string; readonly port: number },
+): string {
+  const usesTls = tls !== undefined && url.startsWith("https:");
+  const endpoint = new URL(usesTls ? url : urlOfAddress({ host, port }));
+  if (isUnspecified(endpoint.hostname)) {
+    endpoint.hostname = endpoint.hostname === "[::]" ? "[::1]" : "127.0.0.1";
+  }
+  return endpoint.origin;
+}

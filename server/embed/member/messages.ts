@@ -1,0 +1,87 @@
+// The messages between the app's thread and the member's thread. Both load this file.
+
+import type { NodeEvent } from "@raftkv/server";
+import type { OpenOptions } from "../options.ts";
+
+/** The request to start the node. */
+export interface StartRequest {
+  readonly kind: "start";
+  readonly options: OpenOptions;
+  /** The values of the variables; null if the app reads none. */
+  readonly variables: Readonly<Record<string, string | undefined>> | null;
+  readonly hasClientCertificate: boolean;
+  /** Whether the app takes the events. Otherwise it gets the lines of the log. */
+  readonly takesEvents: boolean;
+}
+
+/** A message to the member's thread. */
+export type Request =
+  | StartRequest
+  | { readonly kind: "check_ready"; readonly id: number }
+  | { readonly kind: "close" };
+
+/** A node that serves, and the way in which the app connects to it. */
+export interface Started {
+  readonly kind: "started";
+  readonly nodeId: string;
+  /** The URL under which the other members reach it. */
+  readonly url: string;
+  /** The URL that the app dials. */
+  readonly endpoint: string;
+  /** The CA certificates in PEM, if the node has any. */
+  readonly ca: string | undefined;
+  /** The root token, or the file that contains it. */
+  readonly rootToken: string | { readonly path: string; readonly source: string };
+}
+
+/** A message to the app's thread. */
+export type Report =
+  /** The thread is waiting for `start`, with the values of these variables. */
+  | { readonly kind: "loaded"; readonly variables: readonly string[] }
+  | Started
+  /** An event. If it has an `error`, that is packed. */
+  | { readonly kind: "event"; readonly event: NodeEvent }
+  | { readonly kind: "log"; readonly line: string }
+  | { readonly kind: "ready"; readonly id: number; readonly isReady: boolean }
+  /** The node has closed its files and its port, as the app has asked. */
+  | { readonly kind: "closed" }
+  /** The node could not start, or has ended by itself. */
+  | { readonly kind: "failed"; readonly error: PackedError };
+
+/** An error as plain data. A structured clone would lose its `name` and its other fields. */
+export interface PackedError {
+  readonly name: string;
+  readonly message: string;
+  readonly stack?: string | undefined;
+  readonly cause?: PackedError;
+}
+
+/** Returns the name, message, stack and cause of an error, and its other fields that hold plain data. */
+export function packError(thrown: unknown, causesMax = 4): PackedError {
+  if (!(thrown instanceof Error)) return { name: "Error", message: String(thrown) };
+  const { name, message, stack, cause } = thrown;
+  const fields = Object.entries(thrown).filter(([key, value]) =>
+    key !== "cause" && isCloneable(value)
+  );
+  const causes = cause === undefined || causesMax === 0
+    ? {}
+    : { cause: packError(cause, causesMax - 1) };
+  return { ...Object.fromEntries(fields), name, message, stack, ...causes };
+}
+
+/** Returns an error with the same fields. The app's thread has not loaded the classes of the server. */
+export function unpackError({ message, stack, cause, ...fields }: PackedError): Error {
+  const type = fields.name === "TypeError" ? TypeError : Error;
+  const error = new type(message, cause && { cause: unpackError(cause) });
+  if (stack !== undefined) error.stack = stack;
+  return Object.assign(error, fields);
+}
+
+function isCloneable(value: unknown): boolean {
+  try {
+    structuredClone(value);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,155 @@
+// Starts a member in a Worker, and connects the app to it with the ordinary client.
+
+import {
+  connect,
+  type ConnectedClient,
+  type ConnectOptions,
+  type TokenSource,
+} from "@raftkv/client";
+import type { DenoKv } from "@raftkv/denokv";
+import { readToken } from "@raftkv/server/credentials";
+import { MemberThread } from "./member_thread.ts";
+import type { Started } from "./messages.ts";
+import type { MemberOptions } from "./options.ts";
+
+/** A member of a cluster that runs on its own thread of this process. */
+export interface RunningMember extends AsyncDisposable {
+  /** The store. Its requests go to this member, which forwards them to the leader. */
+  readonly kv: ConnectedClient;
+  /** The member's id in the cluster. */
+  readonly nodeId: string;
+  /** The URL under which the other members and other programs reach it. */
+  readonly url: string;
+  /**
+   * Resolves when the member has been closed. Rejects with the reason if it has ended by itself, or
+   * failed to stop cleanly. `kv` and the databases are then closed too.
+   */
+  readonly finished: Promise<void>;
+  /**
+   * Opens a database of the store with the interface of `Deno.Kv`.
+   *
+   * @param database Its name; `default` if not given.
+   * @throws {TypeError} if the name is not valid, or the member has ended
+   */
+  openKv(database?: string): Promise<DenoKv>;
+  /**
+   * Returns whether the member's `/readyz` responds with 200: it reaches a majority and has caught up,
+   * and it votes if it has replaced a voter. The answer can take about two seconds.
+   */
+  isReady(): Promise<boolean>;
+  /**
+   * Closes `kv` and the databases, and then stops the member. A leader first transfers its leadership.
+   * This never rejects: `finished` reports a failure.
+   */
+  close(): Promise<void>;
+}
+
+/**
+ * Starts a member in a Worker, and resolves when it accepts requests. These wait until the cluster has
+ * a leader. A new member with `join` first waits until the cluster has added it.
+ *
+ * It rejects with the errors of `RaftKV.open`. They come from another thread, so compare their `name`,
+ * such as `"ConfigError"`, and do not use `instanceof`. It also rejects if the member is the only one of
+ * its store and has `join`, or if the app cannot connect to it.
+ */
+export async function startMember(options: MemberOptions): Promise<RunningMember> {
+  const thread = new MemberThread(options);
+  const started = await thread.started;
+  try {
+    const connection = connectionOf(started, options);
+    await checkConnection(connection);
+    const { token = connection.token, timeoutMs, onError } = options;
+    return new Member(thread, started, {
+      ...connection,
+      token,
+      ...timeoutMs === undefined ? {} : { timeoutMs },
+      ...onError === undefined ? {} : { onError },
+    });
+  } catch (error) {
+    await thread.close();
+    // If the member has failed meanwhile, that is the cause.
+    await thread.finished;
+    throw error;
+  }
+}
+
+type Connection = ConnectOptions<TokenSource>;
+
+function connectionOf({ endpoint, ca, rootToken }: Started, options: MemberOptions): Connection {
+  const tls = { ...ca === undefined ? {} : { ca }, ...options.clientTls };
+  return {
+    endpoints: [endpoint],
+    discover: false,
+    // The client calls the function again when the member refuses the token.
+    token: typeof rootToken === "string" ? rootToken : () => readToken(rootToken),
+    ...Object.keys(tls).length === 0 ? {} : { tls },
+  };
+}
+
+/** Fails the start if the app cannot use its member, for example because it does not trust the certificate. */
+async function checkConnection(connection: Connection): Promise<void> {
+  await using client = connect(connection);
+  try {
+    await client.health();
+  } catch (cause) {
+    const [endpoint = ""] = connection.endpoints;
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const advice = endpoint.startsWith("https:") ? `. ${TLS_ADVICE}` : "";
+    throw new Error(`The app cannot connect to its member at ${endpoint}: ${reason}${advice}`, {
+      cause,
+    });
+  }
+}
+
+const TLS_ADVICE = "With TLS, the app must reach the advertised URL, the certificate must name " +
+  "its host, and `tlsCa` (RAFTKV_TLS_CA) must have the certificate's CA";
+
+class Member implements RunningMember {
+  readonly kv: ConnectedClient;
+  readonly nodeId: string;
+  readonly url: string;
+  readonly finished: Promise<void>;
+  readonly #thread: MemberThread;
+  readonly #connection: Connection;
+  /** The clients that are open. */
+  readonly #clients = new Set<{ close(): Promise<void> }>();
+  #closing: Promise<void> | null = null;
+
+  constructor(thread: MemberThread, { nodeId, url }: Started, connection: Connection) {
+    this.kv = connect(connection);
+    this.nodeId = nodeId;
+    this.url = url;
+    this.finished = thread.finished;
+    this.#thread = thread;
+    this.#connection = connection;
+    this.#clients.add(this.kv);
+    // Otherwise each call would retry until its timeout, at a port that another program may take.
+    this.finished.catch(() => this.close());
+  }
+
+  async openKv(database = "default"): Promise<DenoKv> {
+    const { openKv } = await import("@raftkv/denokv");
+    const onClose = () => Promise.resolve(void this.#clients.delete(opened));
+    const opened: DenoKv = await openKv({ ...this.#connection, database, onClose });
+    if (this.#closing !== null) {
+      await opened.close();
+      throw new TypeError("Cannot open the database: The member has ended");
+    }
+    this.#clients.add(opened);
+    return opened;
+  }
+
+  async isReady(): Promise<boolean> {
+    return await this.#thread.isReady() && this.#closing === null;
+  }
+
+  close(): Promise<void> {
+    // The clients need the member to release their locks and claims.
+    return this.#closing ??= Promise.allSettled([...this.#clients].map((client) => client.close()))
+      .then(() => this.#thread.close());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,88 @@
+// The main module of the member's thread. It runs one node, and reports to the app's thread.
+
+import { type NodeConfig, type NodeEvent, variableOf } from "@raftkv/server";
+import { readChain } from "@raftkv/server/credentials";
+import { startEmbeddedNode, type StoreNode } from "@raftkv/server/embedded/internal";
+import { EventLog, formatLine } from "@raftkv/server/log/internal";
+import { SETTINGS } from "../option_names.ts";
+import { readSettings, type Settings } from "../read_options.ts";
+import { CONNECT_TO_OWNER, throwWithAdvice } from "../second_opener.ts";
+import type { Wording } from "../wording.ts";
+import { checkSoleMember, endpointOf, memberConfigOf } from "./member_config.ts";
+import { packError, type Report, type Request, type StartRequest } from "./messages.ts";
+
+// The compiler of a user's project has the types of a window, not those of a Worker.
+const scope = self as unknown as {
+  onmessage(event: { readonly data: Request }): void;
+  postMessage(report: Report): void;
+};
+
+scope.onmessage = ({ data }) => {
+  if (data.kind !== "start") return;
+  run(data).then(
+    () => scope.postMessage({ kind: "closed" }),
+    (error) => scope.postMessage({ kind: "failed", error: packError(error) }),
+  );
+};
+scope.postMessage({ kind: "loaded", variables: SETTINGS.map(({ name }) => variableOf(name)) });
+
+/** Runs the node until it has ended. */
+async function run(request: StartRequest): Promise<void> {
+  const settings = readSettings(request.options, {
+    further: ["env", "clientTls"],
+    variables: request.variables,
+  });
+  const node = await start(settings, request).catch((error) => {
+    throw settings.wording.ofError(error);
+  }).catch(throwWithAdvice(CONNECT_TO_OWNER));
+  await node.finished;
+}
+
+async function start(settings: Settings, request: StartRequest): Promise<StoreNode> {
+  const config = memberConfigOf(settings, request);
+  const ca = config.tls?.ca ? readChain(config.tls.ca) : undefined;
+  let { port } = config;
+  const node = await startEmbeddedNode(config, {
+    onEvent: (request.takesEvents ? eventSender : logSender)(settings.wording, config),
+    onSoleMember: () => checkSoleMember(config),
+    onListening: (chosen) => port = chosen,
+  });
+  scope.onmessage = ({ data }) => {
+    // `finished` reports a failure of the stop.
+    if (data.kind === "close") node.close().catch(() => {});
+    if (data.kind === "check_ready") void reportReadiness(node, data.id);
+  };
+  const { nodeId, url } = node;
+  const rootToken = config.rootToken ?? config.rootTokenFile!;
+  const endpoint = endpointOf(config, { url, port });
+  scope.postMessage({ kind: "started", nodeId, url, endpoint, ca, rootToken });
+  return node;
+}
+
+async function reportReadiness(node: StoreNode, id: number): Promise<void> {
+  const response = await node.fetch(new Request(`${node.url}/readyz`));
+  await response.body?.cancel();
+  scope.postMessage({ kind: "ready", id, isReady: response.ok });
+}
+
+function eventSender(wording: Wording): (event: NodeEvent) => void {
+  return (original) => {
+    const event = wording.ofEvent(original);
+    const packed = "error" in event ? { ...event, error: packError(event.error) } : event;
+    scope.postMessage({ kind: "event", event: packed });
+  };
+}
+
+/** The app's thread prints the lines. A full pipe would block the thread that writes to it. */
+function logSender(wording: Wording, { id, logLevel }: NodeConfig): (event: NodeEvent) => void {
+  const log = new EventLog({
+    level: logLevel ?? "info",
+    node: id,
+    write(line) {
+      const message = wording.ofText(line.message);
+      scope.postMessage({ kind: "log", line: formatLine({ ...line, message }, new Date()) });
+    },
+  });
+  // `ofEvent` also rewords the error with which `finished` rejects.
+  return (event) => log.add(wording.ofEvent(event));
+}

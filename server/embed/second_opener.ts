@@ -1,0 +1,20 @@
+// The advice for a program that opens a data directory which is already open.
+
+import { DirectoryInUseError } from "@raftkv/server";
+import { rewrite } from "./wording.ts";
+
+/** The advice for a key-value store. */
+export const CONNECT_TO_OWNER =
+  "Let one owner open it with `listen`, and let the others connect to it";
+
+/** Returns a function that throws an error again, and tells a second opener of a directory what to do. */
+export function throwWithAdvice(advice: string): (error: unknown) => never {
+  return (error) => {
+    if (error instanceof DirectoryInUseError && !error.message.endsWith(OWNER_GUIDE)) {
+      rewrite(error, `${error.message}. ${advice}: ${OWNER_GUIDE}`);
+    }
+    throw error;
+  };
+}
+
+const OWNER_GUIDE = "see docs/guides/embedding.md#one-owner-for-each-directory";

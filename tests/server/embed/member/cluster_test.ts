@@ -1,0 +1,75 @@
+// Members of `startMember` that share a cluster.
+
+import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
+import type { RunningMember } from "@raftkv/embed/member";
+import type { NodeEvent } from "@raftkv/server";
+import { until } from "../../../support/harness/until.ts";
+import { heavy } from "../../../support/heavy.ts";
+import { CREDENTIALS, envOf, Members } from "./members.ts";
+
+/** Starts a member, and a second one that joins it and becomes a voter. */
+async function startPair(members: Members, events: NodeEvent[] = []) {
+  const first = await members.start(0, CREDENTIALS);
+  const second = await members.start(1, {
+    ...CREDENTIALS,
+    join: [members.urlOf(0)],
+    onEvent: (event) => events.push(event),
+  });
+  await until("the promotion", () => events.some(({ kind }) => kind === "votes"));
+  return [first, second] satisfies [RunningMember, RunningMember];
+}
+
+Deno.test(
+  "a member without a majority is not ready, and can restart with join",
+  heavy,
+  async () => {
+    await using members = new Members();
+    const [first, second] = await startPair(members);
+    await second.kv.put("a", 1);
+    await first.close();
+    await until("the loss of the majority", async () => !await second.isReady());
+    const again = await members.start(0, { ...CREDENTIALS, join: [members.urlOf(1)] });
+    await until("the majority", () => second.isReady());
+    assertEquals((await again.kv.get("a"))?.value, 1);
+  },
+);
+
+Deno.test(
+  "a removed member tells the app why it has failed, and closes its clients",
+  heavy,
+  async () => {
+    await using members = new Members();
+    const events: NodeEvent[] = [];
+    const [first, second] = await startPair(members, events);
+    await first.kv.changeMembers({ remove: [second.nodeId] });
+    const error = await assertRejects(() => second.finished, Error);
+    assertEquals(error.name, "NotAMemberError");
+    const [reported] = events.flatMap((event) =>
+      event.kind === "failed" ? [event.error as Error] : []
+    );
+    assertEquals([reported?.name, reported?.message], [error.name, error.message]);
+    await assertRejects(() => second.kv.get("a"), DOMException, "closed");
+    assertEquals(await second.isReady(), false);
+    await second.close();
+  },
+);
+
+Deno.test("a sole member refuses join before it serves, also after a shrink", heavy, async () => {
+  await using members = new Members();
+  const [first, second] = await startPair(members);
+  await second.kv.put("a", 1);
+  await second.kv.changeMembers({ remove: [first.nodeId] });
+  await until("the final members", async () => (await second.kv.members()).members.length === 1);
+  await second.close();
+
+  const events: NodeEvent[] = [];
+  const message = await members.refusal(1, {
+    ...CREDENTIALS,
+    env: envOf({ RAFTKV_JOIN: members.urlOf(0) }),
+    onEvent: (event) => events.push(event),
+  });
+  assertMatch(message, /^RAFTKV_JOIN: The store in .* has no other member.* remove this setting/);
+  assertNotMatch(message, /delete/i);
+  assertEquals(events, []);
+  assertEquals((await (await members.start(1, CREDENTIALS)).kv.get("a"))?.value, 1);
+});
