@@ -5,7 +5,7 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { startStore } from "../../examples/replicated_app/store.ts";
+import { startMember } from "@raftkv/embed/member";
 
 /** Handlers of this duration, for this long. */
 export interface Load {
@@ -31,7 +31,7 @@ const options = {
   rootToken: "the-token-of-the-benchmark",
 };
 const kv = place === "worker"
-  ? (await startStore(options)).kv
+  ? (await startMember({ ...options, onEvent() {} })).kv
   : await (await import("@raftkv/raftkv")).RaftKV.open(options);
 await kv.put(options.id, 0);
 for await (const line of createInterface({ input: process.stdin })) {

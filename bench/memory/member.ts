@@ -82,7 +82,7 @@ export class AppMember extends Member {
     const main = `${CHECKOUT}examples/replicated_app/main.ts`;
     this.spawn(Deno.execPath(), ["run", "-qA", `--v8-flags=${V8_FLAGS}`, main], {
       env: this.#env,
-      onLine: (line) => this.#hasInstalledSnapshot ||= line.includes("snapshot_installed"),
+      onLine: (line) => this.#hasInstalledSnapshot ||= line.includes("installed a snapshot"),
     });
   }
 }

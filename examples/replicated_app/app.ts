@@ -2,17 +2,21 @@
 
 import { Hono } from "hono";
 import { bodyLimit } from "hono/body-limit";
+import { csrf } from "hono/csrf";
 import { html } from "hono/html";
 import { HTTPException } from "hono/http-exception";
 import { secureHeaders } from "hono/secure-headers";
-import { type Kv, KvError } from "@raftkv/client";
+import { KvError } from "@raftkv/client";
+import type { RunningMember } from "@raftkv/embed/member";
 
 const TEXT_LENGTH_MAX = 500;
 
-/** Returns the app. Its page shows `nodeId`, so that you can tell the copies apart. */
-export function createApp(kv: Kv, nodeId: string): Hono {
+/** Returns the app. Its page shows the member's id, so that you can tell the copies apart. */
+export function createApp(member: RunningMember): Hono {
+  const { kv, nodeId } = member;
   const app = new Hono();
-  app.use(secureHeaders(), bodyLimit({ maxSize: 16_384 }));
+  // `csrf` refuses a form that a page of another site has sent.
+  app.use(secureHeaders(), csrf(), bodyLimit({ maxSize: 16_384 }));
 
   app.get("/", async (c) => {
     const newest = kv.list({ prefix: "notes/", reverse: true, maxItems: 20 });
@@ -29,11 +33,11 @@ export function createApp(kv: Kv, nodeId: string): Hono {
     return c.redirect("/", 303);
   });
 
-  // A read succeeds only if this copy's member reaches a majority, and has caught up with it.
-  app.get("/readyz", async (c) => {
-    await kv.get("readyz", { timeoutMs: 2_000 });
-    return c.text("ready\n");
-  });
+  // A deploy must wait for this before it stops the next copy.
+  app.get(
+    "/readyz",
+    async (c) => await member.isReady() ? c.text("ready\n") : c.text("not ready\n", 503),
+  );
 
   app.onError((error, c) => {
     if (error instanceof HTTPException) return error.getResponse();

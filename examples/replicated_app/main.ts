@@ -5,10 +5,10 @@
 //
 // config.ts lists the environment variables, and three_copies.ts runs a cluster on one machine.
 
+import { startMember } from "@raftkv/embed/member";
 import { createApp } from "./app.ts";
-import { readConfig } from "./config.ts";
+import { env, hostname, port } from "./config.ts";
 import { serve } from "./server.ts";
-import { startStore } from "./store.ts";
 
 try {
   await run();
@@ -20,17 +20,21 @@ try {
 }
 
 async function run(): Promise<void> {
-  const { hostname, port, member } = readConfig();
-  await using store = await startStore(member);
+  await using member = await startMember({ env });
 
   const signalled = Promise.withResolvers<void>();
   Deno.addSignalListener("SIGINT", signalled.resolve);
   Deno.addSignalListener("SIGTERM", signalled.resolve);
-  await using _server = serve({
+  const server = serve({
     hostname,
     port,
-    onListen: ({ port }) => console.log(`Serving http://${hostname}:${port} as ${store.nodeId}`),
-  }, createApp(store.kv, store.nodeId).fetch);
-  await Promise.race([signalled.promise, store.failed]);
-  // Disposal goes in reverse order: the server drains its requests, and then the store closes.
+    onListen: ({ port }) => console.log(`Serving http://${hostname}:${port} as ${member.nodeId}`),
+  }, createApp(member).fetch);
+  await Promise.race([signalled.promise, member.finished.catch(() => {})]);
+
+  // The requests in flight still need the member.
+  await server[Symbol.asyncDispose]();
+  await member.close();
+  // This throws if the member has failed.
+  await member.finished;
 }

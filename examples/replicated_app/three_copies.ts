@@ -8,12 +8,14 @@
 import { existsSync, readdirSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { readConfig } from "./config.ts";
+import { env, port } from "./config.ts";
 
 const V8_FLAGS = "--v8-flags=--max-semi-space-size=8,--heap-growing-percent=50";
 
-const { port, member: { directory = "", listen, secret = "", rootToken } } = readConfig();
-const first = new URL(`http://${listen}`);
+const directory = env.get("RAFTKV_DATA")!;
+const first = new URL(`http://${env.get("RAFTKV_LISTEN")}`);
+const secret = env.get("RAFTKV_SECRET") ?? crypto.randomUUID();
+const rootToken = env.get("RAFTKV_ROOT_TOKEN") ?? crypto.randomUUID();
 const listenOf = (at: number) => `${first.hostname}:${Number(first.port) + at}`;
 const directoryOf = (at: number) =>
   at === 0 ? directory : `${directory.replace(/-1$/, "")}-${at + 1}`;

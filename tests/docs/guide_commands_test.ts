@@ -51,15 +51,21 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
     has: "app.token",
     by: { file: "tests/examples/long_lived.ts", says: 'has: "app.token"' },
   },
-  {
-    document: "docs/guides/embedding.md",
-    has: "join:",
-    by: { file: "tests/server/embed/growth_test.ts", says: "Grow from one node" },
-  },
-  ...["three_copies.ts", "FIRST_SECRET", "HOST=10.0.0.1", "HOST=10.0.0.2"].map((has) => ({
+  ...["// member.ts", "--allow-net"].map((has) => ({
     document: "docs/guides/embedding.md",
     has,
-    by: { file: "tests/examples/replicated_app_test.ts", says: has },
+    by: { file: "tests/docs/member_steps.ts", says: has },
+  })),
+  ...[
+    ["three_copies.ts", "replicated_app_test.ts"],
+    ["FIRST_SECRET", "guestbook_hosts.ts"],
+    ["HOST=10.0.0.1", "replicated_app_test.ts"],
+    ["HOST=10.0.0.2", "guestbook_hosts.ts"],
+    ["snapshot restore", "replicated_app_operation_test.ts"],
+  ].map(([has = "", file]) => ({
+    document: "docs/guides/embedding.md",
+    has,
+    by: { file: `tests/examples/${file}`, says: has },
   })),
   ...["// seed.ts", "// shared_store.ts", "// reloaded_store.ts"].map((has) => ({
     document: "docs/guides/embedding.md",
@@ -77,8 +83,8 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
   { document: "docs/guides/deno-kv.md", has: "raftkv proxy", by: MOVED_PROGRAM },
   {
     document: "docs/guides/embedding.md",
-    has: "deno run --allow",
-    by: { file: "tests/server/embed/permissions_test.ts", says: "deno run --allow" },
+    has: "deno run --allow-read",
+    by: { file: "tests/server/embed/permissions_test.ts", says: "deno run --allow-read" },
   },
   {
     document: "docs/guides/coordination.md",

@@ -16,6 +16,7 @@ import {
   type Snippet,
   SNIPPETS,
 } from "./outside_samples.ts";
+import { useMember } from "./member_steps.ts";
 import { checkProgram } from "./run_program.ts";
 import { DocumentsStage, type Launcher } from "./stage.ts";
 
@@ -70,6 +71,7 @@ export async function useWithDeno(
       );
     },
   });
+  await useMember(t, { project, flags });
   await t.step("the lock file has no package of our tests", () => checkLockFile(project));
 }
 

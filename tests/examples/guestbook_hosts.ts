@@ -11,6 +11,8 @@ import { until } from "../support/harness/until.ts";
 
 export const ROOT_TOKEN = "the-root-token-of-the-test";
 
+export type Variables = Readonly<Record<string, string>>;
+
 /** On SIGUSR2, this blocks the app's thread until the file `release` exists. */
 const BLOCKER = `
 if (!("WorkerGlobalScope" in globalThis)) {
@@ -32,6 +34,14 @@ export function guideBlock(has: string): string {
   return found[0]!;
 }
 
+export const SECRETS: string = guideBlock("FIRST_SECRET");
+
+/** Returns the lines of a host that has `RAFTKV_JOIN`. */
+export function joining(host: number): string {
+  const lines = guideBlock("HOST=10.0.0.2").replaceAll("=10.0.0.2", `=10.0.0.${host}`);
+  return `${SECRETS}\n${lines}`;
+}
+
 /** Waits until a program has printed a text so many times. Fails if it ends before. */
 export async function printed(program: Program, text: string, times = 1): Promise<void> {
   const hasPrinted = () => program.stdout.split(text).length > times;
@@ -39,10 +49,11 @@ export async function printed(program: Program, text: string, times = 1): Promis
   assert(hasPrinted(), `${text} is missing:\n${program.stdout}${program.stderr}`);
 }
 
-/** Posts a note, and returns the status of the response. */
-export async function sign(url: string, text: string): Promise<number> {
+/** Posts a note from a page of this origin, and returns the status of the response. */
+export async function sign(url: string, text: string, origin = url): Promise<number> {
   const body = new URLSearchParams({ text });
-  const response = await fetch(`${url}/notes`, { method: "POST", body, redirect: "manual" });
+  const init = { method: "POST", body, headers: { origin }, redirect: "manual" } as const;
+  const response = await fetch(`${url}/notes`, init);
   await response.body?.cancel();
   return response.status;
 }
@@ -73,11 +84,14 @@ export class GuestbookHosts implements AsyncDisposable {
     return connect({ endpoints, discover: false, token: ROOT_TOKEN, timeoutMs: 60_000 });
   }
 
+  /** Returns lines of the guide with the addresses of these hosts. */
+  placed(lines: string): string {
+    return lines.replaceAll("10.0.0.", "127.0.0.").replaceAll(":8091", `:${this.#ports[1]}`);
+  }
+
   /** Runs lines of the guide, of which the last starts a copy. */
-  run(host: number, lines: string, env: Readonly<Record<string, string>> = {}): Program {
-    const script = lines
-      .replaceAll("10.0.0.", "127.0.0.")
-      .replaceAll(":8091", `:${this.#ports[1]}`)
+  run(host: number, lines: string, env: Variables = {}): Program {
+    const script = this.placed(lines)
       .replace(/^(.*)deno run /m, "exec env $1deno run --quiet --preload ./blocker.js ");
     const program = new Program("sh", ["-c", script], {
       cwd: this.#project.path,
@@ -94,8 +108,8 @@ export class GuestbookHosts implements AsyncDisposable {
   }
 
   /** Starts the copy of a host, and waits until it is ready. */
-  async start(host: number, lines: string): Promise<Program> {
-    const copy = this.run(host, lines);
+  async start(host: number, lines: string, env: Variables = {}): Promise<Program> {
+    const copy = this.run(host, lines, env);
     this.copies.set(host, copy);
     await printed(copy, "Serving");
     await until(`host ${host} to be ready`, async () => {

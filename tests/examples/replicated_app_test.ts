@@ -8,18 +8,23 @@ import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
-import { GuestbookHosts, guideBlock, printed, sign, Visitors } from "./guestbook_hosts.ts";
+import {
+  GuestbookHosts,
+  guideBlock,
+  joining,
+  printed,
+  SECRETS,
+  sign,
+  Visitors,
+} from "./guestbook_hosts.ts";
 import { beginRequest, isRefusing } from "./slow_request.ts";
 
 const ALONE = "RAFTKV_LISTEN=10.0.0.1:8091 deno run -A app/main.ts";
-const SECRETS = guideBlock("FIRST_SECRET");
 const BLOCKED_MS = 3_000;
-
-/** Returns the lines of a host that has `RAFTKV_JOIN`. */
-function joining(host: number): string {
-  const lines = guideBlock("HOST=10.0.0.2").replaceAll("=10.0.0.2", `=10.0.0.${host}`);
-  return `${SECRETS}\n${lines}`;
-}
+const FORM_HEADERS = [
+  "Content-Type: application/x-www-form-urlencoded",
+  "Sec-Fetch-Site: same-origin",
+];
 
 Deno.test(
   "[system] examples/replicated_app works as the embedding guide says",
@@ -64,9 +69,10 @@ async function runThreeCopies({ path, env }: Project, line: string): Promise<voi
     const program = new Program("sh", ["-c", `exec ${line}`], options);
     await using _ = { [Symbol.asyncDispose]: () => killGroup(program) };
     await printed(program, "Serving", 3);
-    await printed(program, "store: votes", hasLostDirectory ? 1 : 2);
+    await printed(program, "became a voter", hasLostDirectory ? 1 : 2);
     if (!hasLostDirectory) assertEquals(await sign(urls[1]!, "<b>Ada</b>"), 303);
     assertEquals(await sign(urls[1]!, ""), 400);
+    assertEquals(await sign(urls[1]!, "forged", "http://other.localhost"), 403);
     for (const url of urls.slice(0, 3)) {
       assertStringIncludes(await (await fetch(url)).text(), "<li>&lt;b&gt;Ada&lt;/b&gt;</li>");
     }
@@ -93,7 +99,7 @@ async function grow(hosts: GuestbookHosts, visitors: Visitors): Promise<void> {
   await Promise.all([2, 3].map(async (host) => {
     const copy = await hosts.start(host, joining(host));
     visitors.add(host);
-    await printed(copy, "store: votes");
+    await printed(copy, "became a voter");
   }));
   await visitors.progress();
   assertEquals(visitors.failed, []);
@@ -103,10 +109,10 @@ async function failToStart(hosts: GuestbookHosts): Promise<void> {
   await hosts.start(4, `RAFTKV_DATA=alone HOST=10.0.0.4 ${ALONE.replace(".1:", ".4:")}`);
   await hosts.stop(4);
   const cases = [
-    [joining(2), {}, /DirectoryInUseError.*Let one owner/],
-    [ALONE, { RAFTKV_DATA: "other" }, /PortTakenError/],
-    [joining(4), { RAFTKV_DATA: "alone" }, /RAFTKV_JOIN is set, but alone has a store of its own/],
-    [guideBlock("HOST=10.0.0.2"), {}, /Set both RAFTKV_SECRET and RAFTKV_ROOT_TOKEN/],
+    [joining(2), {}, /Let one owner/],
+    [ALONE, { RAFTKV_DATA: "other" }, /Cannot listen on/],
+    [joining(4), { RAFTKV_DATA: "alone" }, /RAFTKV_JOIN: The store in "alone" has no other member/],
+    [guideBlock("HOST=10.0.0.2"), {}, /RAFTKV_SECRET: Not set/],
   ] as const;
   for (const [lines, env, reason] of cases) {
     const copy = hosts.run(2, lines, env);
@@ -154,7 +160,7 @@ async function restartAll(hosts: GuestbookHosts, visitors: Visitors): Promise<vo
     await visitors.remove(host);
     using request = await beginRequest(`${url}/notes`, {
       method: "POST",
-      headers: ["Content-Type: application/x-www-form-urlencoded"],
+      headers: FORM_HEADERS,
       body: `text=slow${host}`,
     });
     hosts.copies.get(host)!.signal("SIGTERM");
@@ -196,14 +202,14 @@ async function removeMember(hosts: GuestbookHosts): Promise<void> {
   await kv.changeMembers({ remove: [id] });
   const copy = hosts.copies.get(3)!;
   assertEquals((await copy.ended).code, 1);
-  assertMatch(copy.stderr, /The app ends: The store has failed: NotAMemberError/);
+  assertMatch(copy.stderr, /The app ends: .*removed/);
 }
 
 async function cutOffNote(hosts: GuestbookHosts): Promise<void> {
   await hosts.copies.get(2)!.kill();
   using request = await beginRequest(`${hosts.appUrl(1)}/notes`, {
     method: "POST",
-    headers: ["Content-Type: application/x-www-form-urlencoded"],
+    headers: FORM_HEADERS,
     body: "text=cut",
   });
   const [status] = await Promise.all([request.finish(), hosts.stop(1)]);

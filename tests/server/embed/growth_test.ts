@@ -1,4 +1,4 @@
-// Follows "Grow from one node to three" of the embedding guide, with the options that it prints.
+// Grows an embedded store as "As a member of a cluster" of the embedding guide says.
 
 import { assertEquals } from "@std/assert";
 import { type OpenOptions, RaftKV } from "@raftkv/embed";
@@ -6,18 +6,6 @@ import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
-
-const GUIDE = Deno.readTextFileSync(new URL("../../../docs/guides/embedding.md", import.meta.url));
-
-/** Returns the options of each `RaftKV.open` of the section, with these ports for its hosts. */
-async function printedOptions(ports: readonly number[]): Promise<OpenOptions[]> {
-  const [section = ""] = GUIDE.split("## Grow from one node to three")[1]?.split("\n## ") ?? [];
-  const literals = section.split("RaftKV.open(").slice(1).map((rest) => rest.split(");")[0]);
-  const source = `export default [${literals}];`
-    .replaceAll(/10\.0\.0\.([123]):8001/g, (_, host) => `127.0.0.1:${ports[host - 1]}`)
-    .replaceAll('Deno.env.get("RAFTKV_SECRET")', '"a secret of the members"');
-  return (await import(`data:text/javascript,${encodeURIComponent(source)}`)).default;
-}
 
 Deno.test(
   "an embedded store without a port grows to three nodes as the guide describes, and keeps its data",
@@ -30,7 +18,9 @@ Deno.test(
       nodes.use(
         await RaftKV.open({ ...options, directory: `${root.path}/${host}`, timeoutMs: 60_000 }),
       );
-    const [withPort = {}, joining = {}] = await printedOptions(ports.numbers);
+    const addresses = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
+    const withPort = { listen: addresses[0]!, secret: "a secret of the members" };
+    const joining = { ...withPort, join: addresses.map((address) => `http://${address}`) };
     const joiningAt = (host: number) => ({
       ...joining,
       listen: `127.0.0.1:${ports.numbers[host]}`,
@@ -42,7 +32,7 @@ Deno.test(
     await alone.close();
 
     const first = await open(0, withPort);
-    const others = await Promise.all([open(1, joining), open(2, joiningAt(2))]);
+    const others = await Promise.all([open(1, joiningAt(1)), open(2, joiningAt(2))]);
     await until("three voters", async () => {
       const { members } = await first.members();
       return members.filter(({ role }) => role === "voter").length === 3;

@@ -26,7 +26,7 @@ Deno.test(
   slow,
   async () => {
     const guide = await Deno.readTextFile(new URL("docs/guides/embedding.md", ROOT));
-    const command = guide.split("\n").find((line) => line.startsWith("deno run --allow"))!;
+    const command = guide.split("\n").find((line) => line.startsWith("deno run --allow-read"))!;
     assertEquals(await errorsWith(command.match(/--allow[^ ']+/g)!), "");
   },
 );

@@ -1,0 +1,162 @@
+// Follows "Operate it" of the embedding guide with examples/replicated_app, while visitors sign it.
+
+import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { Project } from "../support/harness/install/project.ts";
+import { LINUX, needs } from "../support/needs.ts";
+import {
+  GuestbookHosts,
+  guideBlock,
+  joining,
+  printed,
+  ROOT_TOKEN,
+  SECRETS,
+  type Variables,
+  Visitors,
+} from "./guestbook_hosts.ts";
+
+const FIRST = `${SECRETS}\n${guideBlock("HOST=10.0.0.1")}`;
+const RAFTKV = `deno run -qA --config "${CHECKOUT}deno.json" "${CHECKOUT}cli/main.ts"`;
+
+Deno.test(
+  "[system] examples/replicated_app loses no note through deploys, TLS, a replacement, a shrink and a restore",
+  needs(LINUX, "npm"),
+  async (t) => {
+    await using project = new Project();
+    await project.link([]);
+    await project.run(...guideBlock("three_copies.ts").split("\n").slice(0, -1));
+    await using hosts = new GuestbookHosts(project);
+    await using visitors = new Visitors(hosts);
+    const operator = new Operator(project, { hosts, visitors });
+    const steps: Record<string, () => Promise<void>> = {
+      "three copies start without a warning": () => operator.grow(),
+      "a copy on an empty directory is ready only when it votes": () => operator.deployEmpty(),
+      "TLS is added one copy at a time": () => operator.addTls(),
+      "RAFTKV_REPLACES leaves three voters": () => operator.replaceHost(),
+      "the last copy of a shrunk cluster runs without RAFTKV_JOIN": () => operator.shrink(),
+      "a restored copy has every acknowledged note": () => operator.restore(),
+    };
+    for (const [name, step] of Object.entries(steps)) if (!await t.step(name, step)) return;
+  },
+);
+
+function tlsOf(host: number): Variables {
+  return {
+    RAFTKV_TLS_CERT: `pki/n${host}.crt`,
+    RAFTKV_TLS_KEY: `pki/n${host}.key`,
+    RAFTKV_TLS_CA: "pki/ca.crt",
+  };
+}
+
+function joiningWithTls(host: number): string {
+  return joining(host).replaceAll("http:", "https:");
+}
+
+class Operator {
+  readonly #project: Project;
+  readonly #hosts: GuestbookHosts;
+  readonly #visitors: Visitors;
+
+  constructor(
+    project: Project,
+    { hosts, visitors }: { hosts: GuestbookHosts; visitors: Visitors },
+  ) {
+    this.#project = project;
+    this.#hosts = hosts;
+    this.#visitors = visitors;
+  }
+
+  async grow(): Promise<void> {
+    await this.#start(1, FIRST);
+    await Promise.all([2, 3].map(async (host) => {
+      await printed(await this.#start(host, joining(host)), "became a voter");
+    }));
+    for (const { stdout } of this.#hosts.copies.values()) assertNotMatch(stdout, /WARN|ERROR/);
+  }
+
+  async deployEmpty(): Promise<void> {
+    for (const host of [1, 2, 3]) {
+      await this.#stop(host);
+      Deno.removeSync(`${this.#project.path}/host-${host}`, { recursive: true });
+      const copy = await this.#hosts.start(host, joining(host));
+      assertStringIncludes(copy.stdout, "became a voter");
+      this.#visitors.add(host);
+    }
+  }
+
+  async addTls(): Promise<void> {
+    const names = [1, 2, 3, 4].map((host) => `n${host}=127.0.0.${host}`);
+    await this.#project.run(`${RAFTKV} certs pki ${names.join(" ")}`);
+    for (const host of [3, 2, 1]) {
+      await this.#stop(host);
+      await this.#start(host, joining(host), { ...tlsOf(host), RAFTKV_TLS_MODE: "optional" });
+    }
+    for (const host of [3, 2, 1]) {
+      await this.#stop(host);
+      await this.#start(host, joiningWithTls(host), tlsOf(host));
+    }
+    assertEquals(this.#visitors.failed, []);
+  }
+
+  async replaceHost(): Promise<void> {
+    await this.#stop(3);
+    const replaced = (await this.#members()).find(({ url }) => url.includes("127.0.0.3"))!;
+    await this.#start(4, joiningWithTls(4), { ...tlsOf(4), RAFTKV_REPLACES: replaced.id });
+    const hostnames = (await this.#members()).map(({ url }) => new URL(url).hostname);
+    assertEquals(hostnames.sort(), ["127.0.0.1", "127.0.0.2", "127.0.0.4"]);
+  }
+
+  async shrink(): Promise<void> {
+    for (const { id, url } of await this.#members()) {
+      const host = Number(new URL(url).hostname.at(-1));
+      if (host === 1) continue;
+      await this.#visitors.remove(host);
+      await this.#raftkv(`member remove ${id}`);
+      assertEquals((await this.#hosts.copies.get(host)!.ended).code, 1);
+    }
+    await this.#stop(1);
+    const refused = this.#hosts.run(1, joiningWithTls(1), tlsOf(1));
+    assertEquals((await refused.ended).code, 1);
+    assertMatch(refused.stderr, /RAFTKV_JOIN: .* remove this setting/);
+    await this.#start(1, FIRST, tlsOf(1));
+  }
+
+  async restore(): Promise<void> {
+    await this.#visitors.remove(1);
+    await this.#raftkv("snapshot save monday.backup");
+    await this.#hosts.stop(1);
+    await this.#project.run(
+      this.#hosts.placed(guideBlock("snapshot restore")).replace("raftkv", RAFTKV),
+    );
+    await this.#hosts.start(1, FIRST, { RAFTKV_DATA: "data/app-1" });
+    const second = await this.#hosts.start(2, joining(2), { RAFTKV_DATA: "data/app-2" });
+    await printed(second, "became a voter");
+    await using kv = this.#hosts.connect(2);
+    const notes = await Array.fromAsync(kv.list({ prefix: "notes/" }), ({ value }) => value);
+    assertEquals(notes.sort(), this.#visitors.acknowledged.toSorted());
+  }
+
+  async #start(host: number, lines: string, env: Variables = {}) {
+    const copy = await this.#hosts.start(host, lines, env);
+    this.#visitors.add(host);
+    await this.#visitors.progress();
+    return copy;
+  }
+
+  async #stop(host: number): Promise<void> {
+    await this.#visitors.remove(host);
+    await this.#hosts.stop(host);
+  }
+
+  /** Runs a command against the first host, which has TLS by now. */
+  #raftkv(command: string): Promise<string> {
+    const endpoint = this.#hosts.memberUrl(1).replace("http:", "https:");
+    const variables =
+      `RAFTKV_ENDPOINTS=${endpoint} RAFTKV_TOKEN=${ROOT_TOKEN} RAFTKV_CACERT=pki/ca.crt`;
+    return this.#project.run(`${variables} ${RAFTKV} ${command}`);
+  }
+
+  async #members(): Promise<readonly { readonly id: string; readonly url: string }[]> {
+    return JSON.parse(await this.#raftkv("member list --json")).members;
+  }
+}
