@@ -46,7 +46,12 @@ Deno.test("onEvent of a member receives its events from start to stop", heavy, a
   await using members = new Members();
   const events: NodeEvent[] = [];
   await (await members.start(0, { onEvent: (event) => events.push(event) })).close();
-  assertEquals(events[0], { kind: "started", nodeId: "n1", url: members.urlOf(0), recovered: 0 });
+  assertEquals<unknown>(events[0], {
+    kind: "started",
+    nodeId: "n1",
+    url: members.urlOf(0),
+    recovered: 0,
+  });
   assertEquals(events.at(-1), { kind: "stopped" });
 });
 
