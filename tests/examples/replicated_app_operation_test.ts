@@ -1,6 +1,6 @@
 // Follows "Operate it" of the embedding guide with examples/replicated_app, while visitors sign it.
 
-import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { Project } from "../support/harness/install/project.ts";
 import { LINUX, needs } from "../support/needs.ts";
@@ -78,8 +78,10 @@ class Operator {
     for (const host of [1, 2, 3]) {
       await this.#stop(host);
       Deno.removeSync(`${this.#project.path}/host-${host}`, { recursive: true });
-      const copy = await this.#hosts.start(host, joining(host));
-      assertStringIncludes(copy.stdout, "became a voter");
+      await this.#hosts.start(host, joining(host));
+      await using kv = this.#hosts.connect(host);
+      const { members } = await kv.members({ consistency: "stale" });
+      assertEquals(members.map(({ role }) => role), ["voter", "voter", "voter"]);
       this.#visitors.add(host);
     }
   }
