@@ -125,7 +125,8 @@ function describeNodeHealth(node: NodeHealth, style: Style): string {
   const leader = role === "leader" || leaderId === null ? "" : ` of ${leaderId}`;
   const state = describeState(node, style);
   const problem = node.problem === undefined ? "" : `\n  ${node.problem}`;
-  return `${endpoint}  ${state}  ${nodeId}, ${role}${leader}${problem}`;
+  // A node gets its id when it has joined.
+  return `${endpoint}  ${state}  ${nodeId || "no id yet"}, ${role}${leader}${problem}`;
 }
 
 function describeState(

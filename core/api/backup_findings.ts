@@ -3,6 +3,7 @@
 import { describeAge, isBackupOverdue, type OtherBackupsJson } from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterStatusAnswer } from "./json.ts";
+import { nameSetting } from "./setting_names.ts";
 
 /** Returns the findings about backups in the status of a cluster. */
 export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] {
@@ -15,14 +16,14 @@ function schedule({ backups, nodes, leaderId }: ClusterStatusAnswer): readonly F
   if (backups === undefined) {
     // A cluster that only its own machine can reach is a trial.
     if (!nodes.some(({ host }) => host?.isReachable)) return [];
-    const remedy = "Start the nodes with --backup-dir.";
+    const remedy = `Start the nodes with ${nameSetting("--backup-dir")}.`;
     return [{ ...WARNING, problem: "No member writes scheduled backups.", remedy }];
   }
   const failures = backups.failures.map(({ nodeId, reason }): Finding => ({
     kind: "backup",
     level: backups.last === null ? "critical" : "warning",
     problem: `${nodeId} cannot save backups: ${reason}.`,
-    remedy: "Check the volume, the space and the owner of its --backup-dir.",
+    remedy: `Check the volume, the space and the owner of its ${nameSetting("--backup-dir")}.`,
   }));
   if (!isBackupOverdue(backups)) return failures;
   const problem = `The newest backup is ${describeAge(backups.last!.ageMs)} old.`;
@@ -51,7 +52,7 @@ function cutShort({ nodes }: ClusterStatusAnswer): readonly Finding[] {
     return [{
       ...WARNING,
       problem: `${id} has deleted backups for lack of space, and has ${count} of ${keep}.`,
-      remedy: `Extend the file system of ${path}, or lower --backup-keep.`,
+      remedy: `Extend the file system of ${path}, or lower ${nameSetting("--backup-keep")}.`,
     }];
   });
 }

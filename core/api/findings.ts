@@ -10,6 +10,7 @@ import { describeAge } from "./backups.ts";
 import type { Finding, Onset } from "./finding.ts";
 import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
 import { describeMemory } from "./memory.ts";
+import { nameSetting } from "./setting_names.ts";
 import { stallFindings } from "./stall_findings.ts";
 import { HIGH_PART } from "../kv/memory/quota.ts";
 
@@ -137,7 +138,8 @@ function waitingLearners({ nodes, leaderId }: ClusterStatusAnswer): readonly Fin
         kind: "quota",
         level: "warning",
         problem: `${id} stays a learner: its quota of ${mebibytes} MiB is too small for the store.`,
-        remedy: "Restart it with more memory or a larger --quota-bytes, or delete keys.",
+        remedy: `Restart it with more memory or a larger ${nameSetting("--quota-bytes")}, ` +
+          "or delete keys.",
       }];
     }
     if (waitsFor !== "connection" || leaderId === null) return [];
@@ -145,7 +147,8 @@ function waitingLearners({ nodes, leaderId }: ClusterStatusAnswer): readonly Fin
       kind: "member",
       level: "warning",
       problem: `${id} stays a learner: the leader does not reach it at ${url}.`,
-      remedy: "Start it there, correct its --advertise or the firewall, or remove it.",
+      remedy: `Start it there, correct its ${nameSetting("--advertise")} or the firewall, ` +
+        "or remove it.",
     }];
   });
 }
@@ -155,6 +158,7 @@ function versions({ nodes, clusterVersion = 0 }: ClusterStatusAnswer): readonly 
   const known = nodes.flatMap(({ id, clusterVersionMax: version }) =>
     version === undefined ? [] : [{ id, version }]
   );
+  const limit = nameSetting("--cluster-version-max");
   const newest = Math.max(...known.map(({ version }) => version));
   return known.filter(({ version }) => version < newest).map(({ id, version }) => ({
     kind: "version",
@@ -163,11 +167,11 @@ function versions({ nodes, clusterVersion = 0 }: ClusterStatusAnswer): readonly 
       ? {
         problem: `${id} is limited to version ${version}, but the cluster has version ` +
           `${clusterVersion} already, and cannot go back.`,
-        remedy: "Restart it without --cluster-version-max. A downgrade needs an earlier backup.",
+        remedy: `Restart it without ${limit}. A downgrade needs an earlier backup.`,
       }
       : {
         problem: `${id} holds the cluster at version ${version}; other members support ${newest}.`,
-        remedy: "Upgrade it, or restart it without --cluster-version-max.",
+        remedy: `Upgrade it, or restart it without ${limit}.`,
       },
   }));
 }
@@ -276,7 +280,7 @@ function quota({ memory, nodes, since }: ClusterStatusAnswer): readonly Finding[
     level: memory.level === "full" ? "critical" : "warning",
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
     remedy: `Delete keys that you can spare (raftkv du shows the largest), ${leases}or raise ` +
-      `--quota-bytes${whereQuotaIsSet(nodes, memory.quotaBytes)}.`,
+      `${nameSetting("--quota-bytes")}${whereQuotaIsSet(nodes, memory.quotaBytes)}.`,
     ...since?.memory && { since: since.memory },
   }];
 }
@@ -361,7 +365,7 @@ function openPort({ host, nodeId }: Machine): readonly Finding[] {
       lack === "tls" ? "TLS" : "a token"
     }.`,
     remedy: lack === "tls"
-      ? "Give it a certificate from raftkv certs, with --tls-mode required."
+      ? `Give it a certificate from raftkv certs, and set ${nameSetting("--tls-mode")} to required.`
       : "Run raftkv auth enable.",
   }));
 }

@@ -73,7 +73,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [{ shortOfRoom: true }, /^disk critical The disk of n1.* outside its data/],
   [withHost({ shortOfRoom: true }), /^disk critical The disk of n2/],
   [withHost({ syncMs: 101 }), /^sync warning .* 101 ms/],
-  [withHost({ isReachable: true }), /^backup warning No member writes/],
+  [withHost({ isReachable: true }), /^backup warning No member writes.* the option backupDir/],
   [withBackup(2 * DAY_MS + 1), /^backup critical The newest backup is 2 d old/],
   [
     withBackup(2 * DAY_MS, [{ nodeId: "n2", reason: "Full" }]),
@@ -96,7 +96,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
     /^backup critical n2 cannot/,
   ],
   [withHost({ lacks: ["tokens"] }), /^open_port warning .* raftkv auth enable/],
-  [withHost({ lacks: ["tls"] }), /^open_port warning .* without TLS/],
+  [withHost({ lacks: ["tls"] }), /^open_port warning .* without TLS.*RAFTKV_TLS_MODE/],
 ];
 
 Deno.test("findingsOf reports nothing for a healthy cluster, even from an earlier release's status", () => {
@@ -138,7 +138,7 @@ Deno.test("a quota finding names the member that sets the quota, even if it is d
   const remedyWith = (...others: readonly object[]) => {
     const nodes = others.map((other, at) => ({ ...N1, id: `n${at + 1}`, ...other }));
     const findings = findingsOf({ ...SOUND, nodes, memory: { ...MEMORY, level: "full" } });
-    return findings[0]!.remedy.split("--quota-bytes ")[1];
+    return findings[0]!.remedy.split("the option quotaBytes) ")[1];
   };
   const [small, large] = [{ quotaBytes: 10 * MIB }, { quotaBytes: 99 * MIB }];
   assertEquals(remedyWith(small, small), "on n1, n2.");

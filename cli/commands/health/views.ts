@@ -3,6 +3,7 @@
 
 import type { ClusterStatusAnswer, HealthAnswer } from "@raftkv/core/api";
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
+import { nameSetting } from "@raftkv/core/api/setting-names/internal";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 
 /** The responses of one node. */
@@ -119,8 +120,10 @@ function cutLink([a, b]: readonly [End, End], level: Finding["level"]): Finding 
     level,
     problem: `The link between ${dialer.id} and ${id} is down, although both run.`,
     remedy: `${dialer.id} dials the advertised URL ${url}`.trimEnd() +
-      `. If that does not lead to ${id}, restart it with the right --advertise. Else check the ` +
-      "network and the firewall between them, and their logs for a refusal.",
+      `. If that does not lead to ${id}, restart it with the right ${
+        nameSetting("--advertise")
+      }. ` +
+      "Else check the network and the firewall between them, and their logs for a refusal.",
   };
 }
 

@@ -28,6 +28,10 @@ Deno.test("health reports a full memory quota instead of ok, and exits 1 only wi
   await kv.delete("large");
   await kv.put("smaller", "v".repeat(900_000));
   assertMatch((await health()).stdout, / {2}ok {2}.*\nwarning: The store/);
+  assertStringIncludes(
+    (await health()).stdout,
+    "raise --quota-bytes (RAFTKV_QUOTA_BYTES, or the option quotaBytes)",
+  );
   assertEquals([await codeOn("critical"), await codeOn("warning"), await codeOn("x")], [0, 1, 2]);
 });
 
@@ -54,6 +58,17 @@ Deno.test(
     assertEquals(findings[0].kind, "certificate");
   },
 );
+
+Deno.test("health says that a node which waits to join has no id yet", async () => {
+  await using site = new InProcessCluster({ security: "none" });
+  const stop = new AbortController();
+  const starting = site.startAt("b", { join: site.url("vacant") }, { signal: stop.signal });
+  await until("it to try", () => site.events.some(({ kind }) => kind === "joining"));
+  const { stdout } = await raftkv(["health", "--node", site.url("b")]);
+  stop.abort(new Error("enough"));
+  await assertRejects(() => starting, Error, "enough");
+  assertStringIncludes(stdout, "unavailable (joining)  no id yet, learner\n");
+});
 
 Deno.test("health reports no leader for a leader that has not yet noticed that it lost its majority", async () => {
   const leader = { nodeId: "n1", clusterId: "c1", leaderId: "n1" };
