@@ -473,6 +473,7 @@ export interface HealthAnswer extends ResponseOf<"health"> {
  *   - `timeMs: integer`
  *   - `peer: string`
  *   - `reason: string`
+ *   - `isTentative?: boolean`
  */
 export type EventJson = TypeOf<"Event">;
 

@@ -3,6 +3,7 @@
 
 import { describeMemory } from "@raftkv/core/api";
 import type { NodeEvent } from "@raftkv/server";
+import { describeUnreachable } from "@raftkv/server/log/internal";
 import type { Wording } from "./wording.ts";
 
 /** No event ends an episode of internal errors, so this much time without one does. */
@@ -17,6 +18,8 @@ const ENDS: Partial<Record<NodeEvent["kind"], readonly NodeEvent["kind"][]>> = {
   backup_saved: ["backup_failed"],
   repaired: ["damaged"],
   contents_agree: ["contents_differ"],
+  no_majority: ["has_majority"],
+  has_majority: ["no_majority"],
 };
 
 /** Follows the events of one node. */
@@ -79,6 +82,15 @@ function describeTrouble(event: NodeEvent, wording: Wording): string | null {
     case "contents_differ": {
       const sides = event.sides.map((ids) => ids.join(", ")).join(" against ");
       return `The members have different contents, ${sides}: see docs/troubleshooting.md#a-replica-that-differs`;
+    }
+    case "no_majority":
+      return `The node cannot reach a majority, so requests fail: ${describeUnreachable(event)}`;
+    case "has_majority":
+      // Nothing else would tell the reader of the warning that the store serves again.
+      return "The node reaches a majority again";
+    case "failed": {
+      const { error } = event;
+      return `The node has failed: ${error instanceof Error ? error.message : String(error)}`;
     }
     default:
       return null;

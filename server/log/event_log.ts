@@ -2,7 +2,7 @@
 
 import type { LogLevel } from "../config/config.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { LEVELS } from "./levels.ts";
+import { isTentative, LEVELS } from "./levels.ts";
 import { type NodeReport, reportOf } from "./reports.ts";
 import { describeReport } from "./sentences.ts";
 
@@ -26,6 +26,8 @@ export interface EventLogOptions {
   readonly level: LogLevel;
   /** The id of the node; null if only its events will tell. */
   readonly node: string | null;
+  /** The level of a failed attempt that has not lasted; `debug` if not given. */
+  readonly tentativeLevel?: LogLevel;
   /** Receives each line. */
   readonly write: (line: LogLine) => void;
 }
@@ -49,7 +51,8 @@ export class EventLog {
 
   /** Writes the line of a report if its level is high enough. */
   addReport(report: NodeReport): void {
-    const level = LEVELS[report.event];
+    const { tentativeLevel = "debug" } = this.#options;
+    const level = isTentative(report) ? tentativeLevel : LEVELS[report.event];
     if (ORDER.indexOf(level) < ORDER.indexOf(this.#options.level)) return;
     // A reason may quote a file or another node.
     const message = describeReport(report, this.#node).replaceAll(/\p{Cc}+/gu, " ");

@@ -6,6 +6,6 @@
  */
 
 export { EventLog, type EventLogOptions, formatLine, type LogLine } from "./event_log.ts";
-export { LEVELS } from "./levels.ts";
+export { isTentative, LEVELS } from "./levels.ts";
 export { type NodeReport, reportOf } from "./reports.ts";
-export { describeReport, describeSkew } from "./sentences.ts";
+export { describeReport, describeSkew, describeUnreachable } from "./sentences.ts";

@@ -3,7 +3,7 @@
 import type { LogLevel } from "../config/config.ts";
 import type { NodeReport } from "./reports.ts";
 
-/** The level of each event. */
+/** The level of each event, unless it is a tentative failure. */
 export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   request: "debug",
   applied: "debug",
@@ -12,11 +12,13 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   repaired: "info",
   snapshot_installed: "info",
   has_room: "info",
+  joining: "info",
   joined: "info",
   catching_up: "info",
   votes: "info",
   leader_elected: "info",
   peer_up: "info",
+  has_majority: "info",
   reloaded: "info",
   stopped: "info",
   cluster_version: "info",
@@ -28,11 +30,13 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   stalled: "warn",
   memory_high: "warn",
   clock_skew: "warn",
-  joining: "warn",
+  join_stalled: "warn",
   awaits_promotion: "warn",
   list_ignored: "warn",
   leader_lost: "warn",
   peer_down: "warn",
+  peer_unreachable: "warn",
+  no_majority: "warn",
   refusing: "warn",
   unprotected: "warn",
   not_reloaded: "warn",
@@ -45,3 +49,9 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   internal_error: "error",
   failed: "error",
 };
+
+/** Whether a report is of a failed attempt that a healthy start has, too. The node warns if it lasts. */
+export function isTentative(report: NodeReport): boolean {
+  return report.event === "joining" ||
+    (report.event === "peer_down" && report.isTentative === true);
+}

@@ -17,6 +17,7 @@ export type NodeReport =
   | { readonly event: "short_of_room" }
   | { readonly event: "has_room" }
   | { readonly event: "joining"; readonly url: string; readonly problem: string }
+  | AsReport<Extract<NodeEvent, { kind: "join_stalled" }>>
   | { readonly event: "joined"; readonly node: string; readonly cluster: string }
   | {
     readonly event: "catching_up";
@@ -35,7 +36,13 @@ export type NodeReport =
   }
   | AsReport<Extract<NodeEvent, { kind: "stalled" | "stall_ended" }>>
   | { readonly event: "peer_up"; readonly peer: string }
-  | { readonly event: "peer_down"; readonly peer: string; readonly reason: string }
+  | {
+    readonly event: "peer_down";
+    readonly peer: string;
+    readonly reason: string;
+    readonly isTentative?: boolean;
+  }
+  | AsReport<Extract<NodeEvent, { kind: "peer_unreachable" | "no_majority" | "has_majority" }>>
   | AsReport<
     Extract<
       NodeEvent,

@@ -6,6 +6,13 @@ import type { NodeReport } from "./reports.ts";
 
 const MEMORY_LEVELS = { memory_ok: "ok", memory_high: "high", memory_full: "full" } as const;
 
+const UNPROTECTED = {
+  tokens:
+    "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable",
+  tls: "data and tokens may cross the network unencrypted; TLS needs --tls-cert, --tls-key and " +
+    "--tls-ca: see docs/security.md#add-tls-to-a-running-cluster",
+} as const;
+
 /** Returns a log line as text. */
 export function describeReport(report: NodeReport, node: string | null): string {
   switch (report.event) {
@@ -27,6 +34,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "has_room":
       return "the disk has space again";
     case "joining":
+    case "join_stalled":
     case "joined":
     case "catching_up":
     case "awaits_promotion":
@@ -37,20 +45,21 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "leader_lost":
     case "peer_up":
     case "peer_down":
+    case "peer_unreachable":
     case "clock_skew":
     case "clocks_agree":
     case "contents_differ":
     case "contents_agree":
     case "cluster_version":
     case "snapshot_installed":
+    case "no_majority":
+    case "has_majority":
       return describeCluster(report, node);
     case "stalled":
     case "stall_ended":
       return describeStall(report);
     case "unprotected":
-      return report.lacks === "tokens"
-        ? "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable"
-        : "data and tokens may cross the network unencrypted; for TLS, see: raftkv certs --help";
+      return UNPROTECTED[report.lacks];
     case "reloaded":
       return `uses the new ${report.what}`;
     case "not_reloaded":
@@ -58,10 +67,8 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "faulty_credentials":
       return report.reason;
     case "request":
-    case "applied": {
-      const { event, ...fields } = report;
-      return [event, ...describeFields(fields)].join(" ");
-    }
+    case "applied":
+      return describeFields(report);
     case "backup_saved":
       return `saved a backup of revision ${report.revision} to ${report.file}`;
     case "backup_failed":
@@ -75,6 +82,14 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "stopped":
       return "stopped";
   }
+}
+
+/** Names the voters that a node without a majority cannot reach, and what to do. */
+export function describeUnreachable(
+  { unreachable }: Pick<Extract<NodeReport, { event: "no_majority" }>, "unreachable">,
+): string {
+  const voters = unreachable.map(({ id, url }) => `${id} at ${url}`).join(", ");
+  return `no connection to ${voters}; start the missing members, or check their logs and the network`;
 }
 
 function describeStall(
@@ -101,14 +116,16 @@ export function describeSkew(
   return `the clock of ${peer} is ${seconds} s ${side} that of ${observer}: check NTP on both hosts`;
 }
 
-type ClusterEvent = `${
-  | "leader"
-  | "peer"
-  | "clock"
-  | "clocks"
-  | "contents"
-  | "cluster"
-  | "snapshot"}_${string}`;
+type ClusterEvent =
+  | `${
+    | "leader"
+    | "peer"
+    | "clock"
+    | "clocks"
+    | "contents"
+    | "cluster"
+    | "snapshot"}_${string}`
+  | `${string}_majority`;
 
 function describeCluster(
   report: Extract<NodeReport, { event: ClusterEvent }>,
@@ -125,7 +142,12 @@ function describeCluster(
     case "peer_up":
       return `connected to ${report.peer}`;
     case "peer_down":
+    case "peer_unreachable":
       return `no connection to ${report.peer}: ${report.reason}`;
+    case "no_majority":
+      return `cannot reach a majority, so requests fail: ${describeUnreachable(report)}`;
+    case "has_majority":
+      return "reaches a majority again";
     case "clock_skew":
       return describeSkew(report);
     case "clocks_agree":
@@ -147,6 +169,7 @@ function describeJoining(
 ): string {
   switch (report.event) {
     case "joining":
+    case "join_stalled":
       return `waiting to join the cluster: ${report.url}: ${report.problem}`;
     case "joined":
       return `joined cluster ${report.cluster} as ${report.node}, a learner`;
@@ -163,6 +186,7 @@ function describeJoining(
 
 type JoiningEvent =
   | "joining"
+  | "join_stalled"
   | "joined"
   | "catching_up"
   | "awaits_promotion"
@@ -178,8 +202,9 @@ function describeDamage(
       "but cannot lead until other nodes have sent them";
 }
 
-function describeFields(fields: object): readonly string[] {
-  return Object.entries(fields).filter(([, value]) => value).map((pair) => pair.join("="));
+function describeFields({ event, ...fields }: NodeReport): string {
+  const pairs = Object.entries(fields).filter(([, value]) => value).map((pair) => pair.join("="));
+  return [event, ...pairs].join(" ");
 }
 
 function describeReading(

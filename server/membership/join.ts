@@ -23,6 +23,7 @@ import { LOOKUP_MS_MAX } from "@raftkv/transport/internal";
 import type { NodeConfig } from "../config/config.ts";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
+import { JoinReporter, OWN_URL, WAITS_TOO } from "./join_reporter.ts";
 import { checkListedUrl, isListedUrl } from "./listed_cluster.ts";
 import {
   askMembers,
@@ -77,6 +78,9 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
   let hasProbed = false;
   return await retry(request, async (url) => {
     const result = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });
+    if (result.kind === "refused" && result.run !== undefined) {
+      return result.run === request.run ? OWN_URL : WAITS_TOO;
+    }
     if (result.kind !== "responded") return problemOf(result);
     const { response, list } = result;
     const hidden = response.members.find((member) => !isDialable(member.url));
@@ -123,8 +127,8 @@ export interface HealRequest extends JoiningNode {
  * @throws {JoinRefusedError} if the cluster refuses to add it, or a listed member leads another cluster
  */
 export async function healEmptyNode(request: HealRequest): Promise<Joined | null> {
-  const { node, others, onEvent } = request;
-  const report = problemReporter(onEvent);
+  const { node, others } = request;
+  const reporter = new JoinReporter(request);
   for (let round = 0;; round++) {
     const results = new Map<Member, MembersResult>();
     const surveys = await Promise.all(
@@ -150,7 +154,8 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
       : await rejoin(request, { round, witnesses: step.witnesses, results });
     if (!("problem" in outcome)) return outcome;
     // Members that start together miss each other at first.
-    if (round >= QUIET_ROUNDS) report(outcome.url, outcome.problem);
+    if (round >= QUIET_ROUNDS) reporter.onFailedAttempt(outcome.url, outcome.problem);
+    reporter.onFailedRound();
     await pauseAfter(round, request);
   }
 }
@@ -196,10 +201,7 @@ function leadersAmong(results: ReadonlyMap<Member, MembersResult>) {
 function whyWaiting(result: MembersResult): string {
   if (result.kind === "responded") return explainOtherCluster(result.response);
   const isDenied = result.kind === "refused" && result.error.code === "unauthenticated";
-  if (isDenied) {
-    return "It refuses this node, which needs the cluster secret and, with TLS, a certificate from " +
-      `the cluster's CA: ${result.error.message}`;
-  }
+  if (isDenied) return `It refuses this node, which ${NEEDS_CREDENTIALS}`;
   const reason = result.kind === "refused" ? result.error.message : result.reason;
   return `It may have the cluster's data, so a new cluster needs its answer: ${reason}`;
 }
@@ -265,6 +267,8 @@ export async function findMembers(
       const problem =
         `It belongs to cluster ${list.clusterId}, and the data directory to ${clusterId}`;
       onEvent({ kind: "joining", url, problem });
+      // No later attempt could report it.
+      onEvent({ kind: "join_stalled", url, problem });
     }
   }
   return [];
@@ -272,29 +276,19 @@ export async function findMembers(
 
 /** Tries one URL after the other until an attempt returns no text, which names a problem. */
 async function retry<T>(
-  { urls, onEvent, ...client }: JoinRequest,
+  request: JoinRequest,
   attempt: (url: string) => Promise<T | string>,
 ): Promise<T> {
-  const report = problemReporter(onEvent);
+  const reporter = new JoinReporter(request);
   for (let round = 0;; round++) {
-    for (const url of urls) {
+    for (const url of request.urls) {
       const result = await attempt(url);
       if (typeof result !== "string") return result;
-      report(url, result);
+      reporter.onFailedAttempt(url, result);
     }
-    await pauseAfter(round, client);
+    reporter.onFailedRound();
+    await pauseAfter(round, request);
   }
-}
-
-/** Returns a function that reports the problem at a URL, unless it is the same as the last one there. */
-function problemReporter(
-  onEvent: JoinRequest["onEvent"],
-): (url: string, problem: string) => void {
-  const reported = new Map<string, string>();
-  return (url, problem) => {
-    if (problem !== reported.get(url)) onEvent({ kind: "joining", url, problem });
-    reported.set(url, problem);
-  };
 }
 
 /** Waits longer after each round of attempts. Rejects with the reason of the signal. */
@@ -367,12 +361,12 @@ function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): strin
   // An earlier attempt of this node may have been added: the next request shows that.
   if (retryable || code === "already_member" || code === "configuration_changed") return message;
   const isDenied = code === "unauthenticated" || code === "permission_denied";
-  throw new JoinRefusedError(
-    isDenied
-      ? `A joining node needs the cluster secret and, with TLS, a certificate from the cluster's CA: ${message}`
-      : message,
-  );
+  throw new JoinRefusedError(isDenied ? `A joining node ${NEEDS_CREDENTIALS}` : message);
 }
+
+/** Replaces the member's message, which speaks of a token: that is how a node sends its secret. */
+const NEEDS_CREDENTIALS = "needs the cluster secret and, with TLS, a certificate from the " +
+  "cluster's CA: Check that it has the same secret as the members";
 
 const NO_QUORUM = "It has the cluster's data, but no majority. Start the members that have their " +
   `data. If a majority has lost it, stop that node and run ${RECOVER} on its directory; this ` +

@@ -32,6 +32,8 @@ export type MembersResult =
     readonly kind: "refused";
     readonly error: FailureBody["error"];
     readonly from: NodeId | null;
+    /** The random id of the process, if it is waiting to join. */
+    readonly run?: string;
   }
   /** `empty`: the node has no data directory yet, and asks the others before it makes one. */
   | { readonly kind: "silent" | "empty"; readonly reason: string }
@@ -42,7 +44,7 @@ export type MembersResult =
 export const STARTING_HEADERS = {
   /** It has no data directory yet. */
   empty: "raftkv-empty",
-  /** The random id of its process, while it asks to heal. */
+  /** The random id of its process, while it asks to join or to heal. */
   run: "raftkv-run",
   /** The cluster whose data it keeps, although it cannot start. */
   keepsData: "raftkv-keeps-data",
@@ -177,9 +179,12 @@ function parseResult(text: string, headers: Headers): MembersResult {
     return { kind: "responded", response, list: listIn(response, headers), from };
   }
   const failure = FAILURE.safeParse(json);
-  return failure.success
-    ? { kind: "refused", error: failure.data.error as FailureBody["error"], from }
-    : { kind: "silent", reason: "The server at this URL is not a RaftKV node" };
+  if (!failure.success) {
+    return { kind: "silent", reason: "The server at this URL is not a RaftKV node" };
+  }
+  const error = failure.data.error as FailureBody["error"];
+  const run = headers.get(STARTING_HEADERS.run);
+  return { kind: "refused", error, from, ...run !== null && { run } };
 }
 
 function parseJson(text: string): unknown {

@@ -37,6 +37,8 @@ export type NodeEvent =
   }
   /** The node has asked the member at `url` to add it, and retries because of `problem`. */
   | { readonly kind: "joining"; readonly url: string; readonly problem: string }
+  /** The node has tried to join for seven seconds, and `problem` keeps it from joining through `url`. */
+  | { readonly kind: "join_stalled"; readonly url: string; readonly problem: string }
   /** The cluster has added the node as a learner. */
   | { readonly kind: "joined"; readonly nodeId: NodeId; readonly clusterId: string }
   /** A learner has applied the entries up to `appliedIndex` of those up to `commitIndex`. */
@@ -76,8 +78,28 @@ export type NodeEvent =
   }
   /** The connection to a peer is up. */
   | { readonly kind: "peer_up"; readonly peer: NodeId }
-  /** The connection to a peer broke, or one of the two refused it. */
-  | { readonly kind: "peer_down"; readonly peer: NodeId; readonly reason: string }
+  /**
+   * The connection to a peer broke, or one of the two refused it. With `isTentative`, an attempt to connect
+   * has failed, as some do at every start and join; `peer_unreachable` follows if that lasts.
+   */
+  | {
+    readonly kind: "peer_down";
+    readonly peer: NodeId;
+    readonly reason: string;
+    readonly isTentative?: boolean;
+  }
+  /** Five seconds after an attempt failed for `reason`, the node still has no connection to the peer. */
+  | { readonly kind: "peer_unreachable"; readonly peer: NodeId; readonly reason: string }
+  /**
+   * For five seconds the node has had no connection to a majority of the voters, and no leader reaches it.
+   * Reported once, until `has_majority`.
+   */
+  | {
+    readonly kind: "no_majority";
+    readonly unreachable: readonly { readonly id: NodeId; readonly url: string }[];
+  }
+  /** The node is connected to a majority of the voters again, or to their leader. */
+  | { readonly kind: "has_majority" }
   /** The clock of a peer is ahead of this node's by `skewMs`, or behind if that is negative. */
   | { readonly kind: "clock_skew"; readonly peer: NodeId; readonly skewMs: number }
   /** The clock of a peer agrees with this node's again. */
@@ -154,7 +176,11 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
   ],
   ["protocol_unsupported", "the releases are too far apart: upgrade the older one"],
   ["wrong_direction", "a leader dials a new member itself; else two nodes have this id"],
-  ["wrong_cluster", "the two belong to different clusters: compare --cluster and --data of both"],
+  [
+    "wrong_cluster",
+    "the two belong to different clusters: usually one has started empty without --join, and has " +
+    "founded its own; else compare --cluster and --data of both",
+  ],
   [
     "wrong_node",
     "another member has its URL: normal while that one replaces it, else start it with --advertise",

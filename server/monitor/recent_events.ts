@@ -33,10 +33,26 @@ export class RecentEvents {
         return this.#push({ ...event, timeMs });
       case "peer_down": {
         // Every attempt to reconnect may fail again.
-        const last = this.#events.findLast((each) => "peer" in each && each.peer === event.peer);
-        if (last?.kind !== "peer_down") this.#push({ ...event, timeMs });
+        const last = this.#events[this.#lastIndexOf(event.peer)];
+        const isNew = last?.kind !== "peer_down" || (last.isTentative && !event.isTentative);
+        if (isNew) this.#push({ ...event, timeMs });
+        return;
       }
+      case "peer_unreachable":
+        return this.#confirmFailure(event.peer);
     }
+  }
+
+  #confirmFailure(peer: string): void {
+    const index = this.#lastIndexOf(peer);
+    const last = this.#events[index];
+    if (last?.kind !== "peer_down") return;
+    const { isTentative: _, ...confirmed } = last;
+    this.#events[index] = confirmed;
+  }
+
+  #lastIndexOf(peer: string): number {
+    return this.#events.findLastIndex((each) => "peer" in each && each.peer === peer);
   }
 
   #push(event: EventJson): void {

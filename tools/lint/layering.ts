@@ -48,6 +48,7 @@ const SERVER_ORDER: readonly string[] = [
     "json",
     "machine",
     "monitor",
+    "log",
     "auth",
     "service",
   ],

@@ -49,9 +49,15 @@ export class NodeLog {
   }
 
   #eventLogOf({ level, node }: Settings): EventLog {
-    // A supervisor needs all lines.
-    const least = this.#invocation.flags.has("supervised") ? "debug" : level;
-    return new EventLog({ level: least, node, write: (line) => this.#write(line) });
+    const { flags, output } = this.#invocation;
+    return new EventLog({
+      // A supervisor needs all lines.
+      level: flags.has("supervised") ? "debug" : level,
+      // Programs read each failed attempt, while a person would take it for a fault.
+      tentativeLevel: output.isJson ? "info" : "debug",
+      node,
+      write: (line) => this.#write(line),
+    });
   }
 
   #write(line: LogLine): void {

@@ -1,7 +1,7 @@
 // Prints the events of a local cluster, each once, after the id of its node.
 
 import { nameOf } from "@raftkv/core/raft";
-import { describeReport, type NodeReport } from "@raftkv/server/log/internal";
+import { describeReport, isTentative, type NodeReport } from "@raftkv/server/log/internal";
 import { describeSeconds } from "../../parse/units.ts";
 import type { Output } from "../../terminal/output.ts";
 import type { Style } from "../../terminal/style.ts";
@@ -75,9 +75,10 @@ export class ClusterPrinter {
       }
       case "peer_up":
       case "peer_down":
+      case "peer_unreachable":
         return false;
       default:
-        return true;
+        return !isTentative(report);
     }
   }
 

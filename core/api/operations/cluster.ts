@@ -496,5 +496,12 @@ export const CLUSTER_SHAPES = {
     reason: "string?",
   },
   PeerUpEvent: { kind: "'peer_up'", timeMs: "integer", peer: "string" },
-  PeerDownEvent: { kind: "'peer_down'", timeMs: "integer", peer: "string", reason: "string" },
+  PeerDownEvent: {
+    kind: "'peer_down'",
+    timeMs: "integer",
+    peer: "string",
+    reason: "string",
+    /** Whether an attempt to connect has failed, and the failure has not lasted for five seconds. */
+    isTentative: "boolean?",
+  },
 } as const;

@@ -1,6 +1,7 @@
 // Without `onEvent`, an embedded node warns on standard error of what needs a person.
 
 import { assertEquals, assertMatch } from "@std/assert";
+import type { NodeId } from "@raftkv/core/raft";
 import type { NodeEvent } from "@raftkv/server";
 import { DefaultWarnings, ERRORS_MAX, QUIET_MS } from "../../../server/embed/default_warnings.ts";
 import { Wording } from "../../../server/embed/wording.ts";
@@ -43,6 +44,31 @@ Deno.test("DefaultWarnings warns once per problem, and again only after the prob
     assertMatch(first ?? "", text);
     assertEquals(rest, [null, null, first]);
   }
+});
+
+Deno.test("DefaultWarnings reports each episode without a majority and its end, and no single link", () => {
+  const warnings = newWarnings();
+  const peer = "n1" as NodeId;
+  const episode: NodeEvent[] = [
+    { kind: "peer_down", peer, reason: "Closed" },
+    { kind: "peer_unreachable", peer, reason: "Refused" },
+    { kind: "no_majority", unreachable: [{ id: peer, url: "http://a.test" }] },
+    { kind: "has_majority" },
+  ];
+  for (const _ of ["first", "second"]) {
+    const [lost, back, ...rest] = episode.flatMap((event) => warnings.of(event) ?? []);
+    assertMatch(lost!, /^RaftKV: The node cannot reach a majority.* n1 at http:\/\/a\.test;/);
+    assertEquals([back, rest], ["RaftKV: The node reaches a majority again", []]);
+  }
+});
+
+Deno.test("DefaultWarnings reports a node that ends by itself, and none that is closed", () => {
+  const warnings = newWarnings();
+  assertEquals(warnings.of({ kind: "stopped" }), null);
+  assertEquals(
+    warnings.of({ kind: "failed", error: new Error("The disk is gone") }),
+    "RaftKV: The node has failed: The disk is gone",
+  );
 });
 
 Deno.test("a store that alternates between nearly full and full warns only once about each state", () => {

@@ -230,6 +230,19 @@ Deno.test("a joining node with the wrong secret is refused, and becomes a voter 
   await inRole(first, friend, "voter");
 });
 
+Deno.test("a cluster with tokens refuses a joining node with the wrong secret, which names the secret and no token", async () => {
+  await using site = new InProcessCluster(JOINING);
+  const secretFile = (text: string) => ({ "secret-file": site.files.write(text, text) });
+  const tokenFile = { "root-token-file": site.files.write("root", `rkv_${"a".repeat(43)}`) };
+  const first = await site.startAt("a", { ...secretFile(SECRET), ...tokenFile });
+  const { message } = await assertRejects(
+    () => site.startAt("b", { join: first.url, ...secretFile(`not ${SECRET}`) }),
+    JoinRefusedError,
+  );
+  assertMatch(message, /same secret as the members$/);
+  assert(!message.includes("token"), message);
+});
+
 Deno.test("a joining node keeps waiting and reports the problem while no --join URL reaches a member", async () => {
   await using site = new InProcessCluster(JOINING);
   const server = Deno.serve(

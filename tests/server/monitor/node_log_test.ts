@@ -43,6 +43,36 @@ Deno.test("a log level prints messages of that level and more severe ones", asyn
   }
 });
 
+const ATTEMPTS: readonly NodeReport[] = [
+  { event: "joining", url: "http://a.test", problem: "Refused" },
+  { event: "peer_down", peer: "n2", reason: "Refused", isTentative: true },
+];
+
+Deno.test("the text log shows failed attempts only at the level debug, and a lost link as a warning", async () => {
+  const reports = [...ATTEMPTS, { event: "peer_down", peer: "n2", reason: "Closed" } as const];
+  assertEquals(await linesOf(reports, { level: "info", keepsTime: true }), [
+    "WARN  n1 no connection to n2: Closed",
+  ]);
+  assertEquals(await linesOf(ATTEMPTS, { keepsTime: true }), [
+    "DEBUG n1 waiting to join the cluster: http://a.test: Refused",
+    "DEBUG n1 no connection to n2: Refused",
+  ]);
+});
+
+Deno.test("the JSON log has every failed attempt with its fields, at the default level", async () => {
+  const lines: object[] = [];
+  const result = ({ json: { time: _, ...line } }: { json: { time: string } }) => lines.push(line);
+  const invocation = {
+    output: { isJson: true, result },
+    flags: new Set(),
+    context: { stdout: {} },
+  };
+  const log = new NodeLog(invocation as unknown as Invocation<"supervised">);
+  for (const report of ATTEMPTS) log.print(report);
+  await log.flush();
+  assertEquals(lines, ATTEMPTS.map((report) => ({ ...report, level: "info", node: null })));
+});
+
 Deno.test("when log output backs up, debug lines are dropped while warnings are kept", async () => {
   const lines = await linesOf([...Array(10_100).fill(APPLIED), LOST]);
   assertEquals(lines.length, 10_001);

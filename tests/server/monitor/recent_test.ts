@@ -17,6 +17,25 @@ Deno.test("recentEvents keeps the last 100 events and omits internal errors and 
   assertEquals([recentEvents.all.length, recentEvents.all[0]?.timeMs], [100, 4]);
 });
 
+Deno.test("recentEvents marks a failed attempt as tentative until it has lasted, and adds no entry for that", () => {
+  const { recentEvents } = new Monitor(systemHost);
+  const failure = { kind: "peer_down", peer: "n2" as NodeId, reason: "refused" } as const;
+  recentEvents.add({ ...failure, isTentative: true }, 1);
+  assertEquals(recentEvents.all, [{ ...failure, isTentative: true, timeMs: 1 }]);
+  recentEvents.add({ ...failure, kind: "peer_unreachable" }, 2);
+  recentEvents.add({ kind: "no_majority", unreachable: [] }, 3);
+  assertEquals(recentEvents.all, [{ ...failure, timeMs: 1 }]);
+});
+
+Deno.test("a tentative failure does not hide a lost link from recentEvents", () => {
+  const { recentEvents } = new Monitor(systemHost);
+  const peer = "n2" as NodeId;
+  recentEvents.add({ kind: "peer_up", peer }, 1);
+  recentEvents.add({ kind: "peer_down", peer, reason: "refused", isTentative: true }, 2);
+  recentEvents.add({ kind: "peer_down", peer, reason: "closed" }, 3);
+  assertEquals(recentEvents.all.at(-1), { kind: "peer_down", peer, reason: "closed", timeMs: 3 });
+});
+
 Deno.test("the sampler keeps five minutes of rates and excludes status requests from the request rate", () => {
   const monitor = new Monitor(systemHost);
   const { sampler } = monitor;

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeId, Term } from "@raftkv/core/raft";
 import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
 import { positionOf } from "../../../storage/testing/fixtures.ts";
@@ -84,6 +84,10 @@ Deno.test("ReplicaObserver emits damaged once for lost log entries, and repaired
 Deno.test("ReplicaObserver emits short_of_room once for a full disk, and has_room when space is freed", () => {
   const changes = [false, true, true, false].map((isShortOfRoom) => ({ isShortOfRoom }));
   assertEquals(eventsOf(changes), [[], [{ kind: "short_of_room" }], [], [{ kind: "has_room" }]]);
+});
+
+Deno.test("explainRefusal names a forgotten --join as the usual cause of wrong_cluster", () => {
+  assertMatch(explainRefusal("Peer refused: wrong_cluster"), /usually .* without --join/);
 });
 
 Deno.test("explainRefusal adds advice to a bad_proof peer refusal and leaves other reasons unchanged", () => {

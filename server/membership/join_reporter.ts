@@ -1,0 +1,70 @@
+// Reports why a node has not joined yet. Nodes that start together miss each other at first, and a list
+// may name nodes that do not run. So a problem becomes a warning only if, after `JOIN_GRACE_MS`, a whole
+// round of attempts fails.
+
+import type { Host } from "../host/host.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+
+/** An empty founder with `--heal on` listens for old peers for four seconds, and may start a little later. */
+const JOIN_GRACE_MS = 7_000;
+
+/** Time for one more round after a new problem, such as that another node has just been added first. */
+const PROGRESS_MS = 2_000;
+
+/** A directory that has begun to join goes on with that at each start, whatever the settings say. */
+const FOUND_IT = "If no cluster exists yet, start one node without --join, on a new data directory";
+
+/** The problem at the URL of another node that asks to join. */
+export const WAITS_TOO = `It is waiting to join, too. ${FOUND_IT}`;
+
+/** The problem at a URL that leads to the node itself. */
+export const OWN_URL = `It is this node, so --join must name another. ${FOUND_IT}`;
+
+/** The node that joins. */
+export interface JoinReporterOptions {
+  readonly host: Pick<Host, "clock">;
+  readonly onEvent: (event: NodeEvent) => void;
+}
+
+/** Follows the attempts of one start. */
+export class JoinReporter {
+  readonly #options: JoinReporterOptions;
+  readonly #startMs: number;
+  /** The last problem at each URL. */
+  readonly #problems = new Map<string, string>();
+  /** The last problem at each URL of which the node has warned. */
+  readonly #warnings = new Map<string, string>();
+  /** The attempts of this round. */
+  readonly #failures: {
+    readonly url: string;
+    readonly problem: string;
+    readonly isNew: boolean;
+  }[] = [];
+
+  constructor(options: JoinReporterOptions) {
+    this.#options = options;
+    this.#startMs = options.host.clock.nowMs();
+  }
+
+  /** Reports the problem at a URL, unless it is the same as the last one there. */
+  onFailedAttempt(url: string, problem: string): void {
+    const isNew = problem !== this.#problems.get(url);
+    this.#failures.push({ url, problem, isNew });
+    if (isNew) this.#options.onEvent({ kind: "joining", url, problem });
+    this.#problems.set(url, problem);
+  }
+
+  /** Warns of the problems of a round in the same way, once the join has taken long. */
+  onFailedRound(): void {
+    const { host: { clock }, onEvent } = this.#options;
+    const failures = this.#failures.splice(0);
+    const graceMs = JOIN_GRACE_MS + (failures.some(({ isNew }) => isNew) ? PROGRESS_MS : 0);
+    if (clock.nowMs() - this.#startMs < graceMs) return;
+    // All nodes may share one list, so the node's own URL is a mistake only if there is no other.
+    const others = failures.filter(({ problem }) => problem !== OWN_URL);
+    for (const { url, problem } of others.length > 0 ? others : failures) {
+      if (problem !== this.#warnings.get(url)) onEvent({ kind: "join_stalled", url, problem });
+      this.#warnings.set(url, problem);
+    }
+  }
+}
