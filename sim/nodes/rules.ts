@@ -62,6 +62,7 @@ export const RULES = {
   mirror: "I91 a mirror shows whole revisions of the store, and catches up",
   registration: "I92 a registration keeps its own key listed, and no other",
   cleanStop: "I93 a clean stop leaves no unfinished snapshot",
+  majorityReport: "I94 a node without a majority says so, once",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -71,6 +72,7 @@ export type Rule = keyof typeof RULES;
 export const MARKS = [
   "a bare majority serves",
   "a majority serves although a voter's log lacks another",
+  "a node reports that its majority is back",
   "a rolling restart ends",
   "the cluster version is raised",
   "a member heals",

@@ -126,6 +126,8 @@ export class Machine {
    * restart it.
    */
   hasFailed = false;
+  /** Called with each event of its nodes. */
+  onEvent: (event: NodeEvent) => void = () => {};
   /** The factor by which its processor is slower than usual. */
   #slowness = 1;
   /**
@@ -256,7 +258,12 @@ export class Machine {
   #onEvent(run: NodeRun, event: NodeEvent): void {
     if (!run.process.isAlive) return;
     const { kind, ...fields } = event;
-    this.#note(`${kind} ${Object.values(fields).join(" ")}`);
+    const values = event.kind === "no_majority"
+      ? event.unreachable.map(({ id }) => id)
+      : Object.values(fields);
+    this.#note(`${kind} ${values.join(" ")}`);
+    this.onEvent(event);
+    run.majorityReports?.onEvent(event);
     if (event.kind === "joining" || event.kind === "awaits_promotion") run.waitsFor = event.problem;
     if (event.kind === "peer_up") run.peers.add(event.peer);
     if (event.kind === "peer_down") run.peers.delete(event.peer);

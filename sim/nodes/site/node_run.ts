@@ -4,6 +4,7 @@
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { NodeConfig, NodeEvent } from "@raftkv/server";
 import type { Host, HostedStartOptions, StoreNode } from "@raftkv/server/internal";
+import type { MajorityReports } from "../checks/majority_reports.ts";
 import type { Process } from "../world/process.ts";
 
 /** The way in which a process has ended. */
@@ -46,6 +47,8 @@ export class NodeRun {
   readonly skewedPeers = new Set<string>();
   /** The events in which the node reported a stall, or its reason for stepping down as leader. */
   readonly troubles: NodeEvent[] = [];
+  /** The checker of its reports about a majority; null while it starts. */
+  majorityReports: MajorityReports | null = null;
   /** Whether the node has reported damaged data, and has not reported a repair since. */
   lacksData = false;
   /** Whether the node has reported an error that an injected disk fault caused. */

@@ -14,6 +14,7 @@ import type { LoopParts } from "@raftkv/server/internal";
 import { StoredFiles } from "@raftkv/sim";
 import { BACKUP_FLAGS } from "../checks/backups.ts";
 import { DiskLedger } from "../checks/disk_ledger.ts";
+import { MajorityReports } from "../checks/majority_reports.ts";
 import { ObservedNode } from "../checks/observed_node.ts";
 import type { Plan } from "../plan.ts";
 import type { Prng } from "../world/prng.ts";
@@ -271,6 +272,7 @@ export class VirtualCluster {
       this.world.note(`${machine.name} is a stray`);
     }
     machine.run!.incarnation = parts.incarnation ?? null;
+    machine.run!.majorityReports = new MajorityReports(this.world, parts);
     const ledger = machine.past.ledger ??= new DiskLedger(this.world, {
       name: machine.name,
       files: new StoredFiles(machine.drive.files, DATA),
@@ -291,6 +293,9 @@ export class VirtualCluster {
     return version < STATE_VERSIONS.deadlines || this.machines.values().some(areHalf);
   }
 
+  readonly #isRunning = (id: NodeId): boolean =>
+    this.machines.values().some(({ run }) => run?.status?.id === id);
+
   #observe(): void {
     const passedMs = this.world.nowMs - this.#observedMs;
     this.#observedMs = this.world.nowMs;
@@ -299,7 +304,10 @@ export class VirtualCluster {
       const { run } = machine;
       if (run === null) continue;
       // A failed node writes nothing while it closes its connections, so that time does not count.
-      if (machine.isHealthy && !run.isStopping) run.healthyMs += passedMs;
+      if (machine.isHealthy && !run.isStopping) {
+        run.healthyMs += passedMs;
+        run.majorityReports?.onTime(passedMs, this.#isRunning);
+      }
       if (run.node === null) continue;
       const status = run.node.service.status();
       const membership = run.node.service.membership();
