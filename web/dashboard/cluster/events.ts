@@ -5,6 +5,11 @@ import { printable } from "@raftkv/core/api/printable";
 import { explainStepDown } from "@raftkv/core/api/step-down/internal";
 import type { Health } from "./health.ts";
 
+/** Returns the events to show. Attempts to connect fail at every start and join, and count once that lasts. */
+export function withoutTentative(events: readonly EventJson[]): readonly EventJson[] {
+  return events.filter((event) => event.kind !== "peer_down" || event.isTentative !== true);
+}
+
 /**
  * Returns the kind and the sentence of an event that the node `self` saw.
  *
@@ -46,7 +51,6 @@ export function describeEvent(
       return ["good", `${self} connected to ${event.peer}`];
     case "peer_down": {
       const end = `${event.peer}: ${printable(event.reason)}`;
-      // At the start of a cluster, some nodes always come before the others.
       return earlier.some((each) => each.kind === "peer_up" && each.peer === event.peer)
         ? ["bad", `${self} lost its link to ${end}`]
         : ["warning", `${self} did not reach ${end}`];
@@ -64,7 +68,8 @@ export function describeSuccession(
   const before = at < 0 ? events : events.slice(0, at);
   const former = before.findLast((event) => event.kind === "leader_elected");
   if (former?.kind !== "leader_elected") return `${self} remembers no earlier leader.`;
-  const link = before.findLast((event) => "peer" in event && event.peer === former.leaderId);
+  const link = withoutTentative(before)
+    .findLast((event) => "peer" in event && event.peer === former.leaderId);
   const end = link?.kind === "peer_down"
     ? "the link to it broke"
     : "it stepped down or fell silent";

@@ -5,11 +5,12 @@ import { duration } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Icon } from "../ui/icon.tsx";
-import { describeEvent } from "./events.ts";
+import { describeEvent, withoutTentative } from "./events.ts";
 
 /** Lists the events, the newest first. */
 export function EventsCard({ nodeId }: { readonly nodeId: string }): JSX.Element {
-  const { events, timeMs } = useSession().node;
+  const { events: all, timeMs } = useSession().node;
+  const events = withoutTentative(all);
   return (
     <Card id="events" title="Recent events">
       <ol tabIndex={0} aria-label="Events, newest first">
