@@ -45,7 +45,7 @@ export class EventLog {
 
   /** Writes the line of an event if its level is high enough, and follows the node's id. */
   add(event: NodeEvent): void {
-    if ("nodeId" in event) this.#node = event.nodeId;
+    if ("nodeId" in event) this.#node = event.nodeId ?? this.#node;
     this.addReport(reportOf(event));
   }
 
