@@ -134,7 +134,8 @@ export interface OpenOptions<Token extends TokenSource = string> {
   readonly timeoutMs?: number;
   /**
    * Called with the events of the node, such as elections and lost connections. If not given, the node
-   * warns on standard error of a nearly full store or disk, a failed backup, damage and internal errors.
+   * warns on standard error of a missing majority, a nearly full store or disk, a failed backup, corrupt
+   * data, internal errors and its own failure.
    */
   readonly onEvent?: (event: NodeEvent) => void;
   /** With `debug`, `onEvent` also receives an event for each request; `info` if not given. */
