@@ -150,14 +150,27 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
     }
     const step = verdict.reason;
     const outcome = step.kind === "wait"
-      ? { url: step.member.url, problem: whyWaiting(results.get(step.member)!) }
+      ? awaitedMembers(step.member, results)
       : await rejoin(request, { round, witnesses: step.witnesses, results });
-    if (!("problem" in outcome)) return outcome;
+    if ("nodeId" in outcome) return outcome;
     // Members that start together miss each other at first.
-    if (round >= QUIET_ROUNDS) reporter.onFailedAttempt(outcome.url, outcome.problem);
+    if (round >= QUIET_ROUNDS) {
+      for (const { url, problem } of [outcome].flat()) reporter.onFailedAttempt(url, problem);
+    }
     reporter.onFailedRound();
     await pauseAfter(round, request);
   }
+}
+
+/**
+ * Returns the problem of each member that a new cluster waits for: those that are silent, and `blocking`.
+ * That one comes last, so that `/health` names it.
+ */
+function awaitedMembers(blocking: Member, results: ReadonlyMap<Member, MembersResult>) {
+  const silent = [...results.keys()]
+    .filter((member) => member !== blocking && results.get(member)!.kind === "silent");
+  return [...silent, blocking]
+    .map((member) => ({ url: member.url, problem: whyWaiting(results.get(member)!) }));
 }
 
 /** Asks one of the witnesses that know a leader, in each round the next. */
@@ -366,7 +379,7 @@ function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): strin
 
 /** Replaces the member's message, which speaks of a token: that is how a node sends its secret. */
 const NEEDS_CREDENTIALS = "needs the cluster secret and, with TLS, a certificate from the " +
-  "cluster's CA: Check that it has the same secret as the members";
+  "cluster's CA: Check that it has the same secret as the members (RAFTKV_SECRET or --secret-file)";
 
 const NO_QUORUM = "It has the cluster's data, but no majority. Start the members that have their " +
   `data. If a majority has lost it, stop that node and run ${RECOVER} on its directory; this ` +

@@ -160,6 +160,16 @@ Deno.test(
   },
 );
 
+Deno.test("a founder with --heal on that starts alone names each member that it waits for", () =>
+  withMachines(async (site) => {
+    const alone = threeOf(site)[2];
+    const journal = new Journal(alone);
+    alone.start();
+    await site.world.sleep(10_000);
+    const named = site.list.map(({ url }) => journal.warnings.filter((line) => line.includes(url)));
+    assertEquals(named.map(({ length }) => length), [1, 1, 0]);
+  }, { ...FOUNDERS, heals: true }));
+
 Deno.test(
   "a leader or follower whose peers fall silent warns within ten seconds, once for each episode",
   heavy,
