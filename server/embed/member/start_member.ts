@@ -55,18 +55,13 @@ export interface RunningMember extends AsyncDisposable {
 export async function startMember(options: MemberOptions): Promise<RunningMember> {
   const thread = new MemberThread(options);
   const started = await thread.started;
+  let member: Member | null = null;
   try {
-    const connection = connectionOf(started, options);
-    await checkConnection(connection);
-    const { token = connection.token, timeoutMs, onError } = options;
-    return new Member(thread, started, {
-      ...connection,
-      token,
-      ...timeoutMs === undefined ? {} : { timeoutMs },
-      ...onError === undefined ? {} : { onError },
-    });
+    member = new Member(thread, started, connectionOf(started, options));
+    await checkConnection(member.kv, started.endpoint);
+    return member;
   } catch (error) {
-    await thread.close();
+    await (member ?? thread).close();
     // If the member has failed meanwhile, that is the cause.
     await thread.finished;
     throw error;
@@ -76,33 +71,40 @@ export async function startMember(options: MemberOptions): Promise<RunningMember
 type Connection = ConnectOptions<TokenSource>;
 
 function connectionOf({ endpoint, ca, rootToken }: Started, options: MemberOptions): Connection {
-  const tls = { ...ca === undefined ? {} : { ca }, ...options.clientTls };
+  const { token, timeoutMs, onError, clientTls } = options;
+  const tls = { ...ca === undefined ? {} : { ca }, ...clientTls };
   return {
     endpoints: [endpoint],
     discover: false,
-    // The client calls the function again when the member refuses the token.
-    token: typeof rootToken === "string" ? rootToken : () => readToken(rootToken),
+    // The client calls a function again when the member refuses the token.
+    token: token ?? (typeof rootToken === "string" ? rootToken : () => readToken(rootToken)),
     ...Object.keys(tls).length === 0 ? {} : { tls },
+    ...timeoutMs === undefined ? {} : { timeoutMs },
+    ...onError === undefined ? {} : { onError },
   };
 }
 
-/** Fails the start if the app cannot use its member, for example because it does not trust the certificate. */
-async function checkConnection(connection: Connection): Promise<void> {
-  await using client = connect(connection);
+/** The client's default. The app's own `timeoutMs` may be too short for a process that is starting. */
+const CHECK_TIMEOUT_MS = 10_000;
+
+/**
+ * Fails the start if the app cannot use its member, for example because it does not trust the
+ * certificate. The request needs neither a leader nor a token that the member knows yet.
+ */
+async function checkConnection(kv: ConnectedClient, endpoint: string): Promise<void> {
   try {
-    await client.health();
+    await kv.health({ timeoutMs: CHECK_TIMEOUT_MS });
   } catch (cause) {
-    const [endpoint = ""] = connection.endpoints;
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const advice = endpoint.startsWith("https:") ? `. ${TLS_ADVICE}` : "";
-    throw new Error(`The app cannot connect to its member at ${endpoint}: ${reason}${advice}`, {
-      cause,
-    });
+    const advice = endpoint.startsWith("https:") ? `${TLS_ADVICE}. ${PROXY_ADVICE}` : PROXY_ADVICE;
+    const message = `The app cannot connect to its member at ${endpoint}: ${reason}. ${advice}`;
+    throw new Error(message, { cause });
   }
 }
 
 const TLS_ADVICE = "With TLS, the app must reach the advertised URL, the certificate must name " +
   "its host, and `tlsCa` (RAFTKV_TLS_CA) must have the certificate's CA";
+const PROXY_ADVICE = "If the environment sets a proxy, add this host to NO_PROXY";
 
 class Member implements RunningMember {
   readonly kv: ConnectedClient;
@@ -144,12 +146,18 @@ class Member implements RunningMember {
   }
 
   close(): Promise<void> {
-    // The clients need the member to release their locks and claims.
-    return this.#closing ??= Promise.allSettled([...this.#clients].map((client) => client.close()))
-      .then(() => this.#thread.close());
+    return this.#closing ??= this.#close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  async #close(): Promise<void> {
+    // The clients need the member to release their locks and claims. If it has failed, they would
+    // only wait for their timeouts.
+    const closed = Promise.allSettled([...this.#clients].map((client) => client.close()));
+    await Promise.race([closed, this.finished.catch(() => {})]);
+    await this.#thread.close();
   }
 }

@@ -1,22 +1,24 @@
 // Members of `startMember` that share a cluster.
 
 import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
-import type { RunningMember } from "@raftkv/embed/member";
+import type { MemberOptions } from "@raftkv/embed/member";
 import type { NodeEvent } from "@raftkv/server";
 import { until } from "../../../support/harness/until.ts";
 import { heavy } from "../../../support/heavy.ts";
 import { CREDENTIALS, envOf, Members } from "./members.ts";
 
 /** Starts a member, and a second one that joins it and becomes a voter. */
-async function startPair(members: Members, events: NodeEvent[] = []) {
+async function startPair(members: Members, options: MemberOptions = {}) {
+  const events: NodeEvent[] = [];
   const first = await members.start(0, CREDENTIALS);
   const second = await members.start(1, {
     ...CREDENTIALS,
     join: [members.urlOf(0)],
     onEvent: (event) => events.push(event),
+    ...options,
   });
   await until("the promotion", () => events.some(({ kind }) => kind === "votes"));
-  return [first, second] satisfies [RunningMember, RunningMember];
+  return [first, second, events] as const;
 }
 
 Deno.test(
@@ -39,8 +41,7 @@ Deno.test(
   heavy,
   async () => {
     await using members = new Members();
-    const events: NodeEvent[] = [];
-    const [first, second] = await startPair(members, events);
+    const [first, second, events] = await startPair(members);
     await first.kv.changeMembers({ remove: [second.nodeId] });
     const error = await assertRejects(() => second.finished, Error);
     assertEquals(error.name, "NotAMemberError");
@@ -72,4 +73,20 @@ Deno.test("a sole member refuses join before it serves, also after a shrink", he
   assertNotMatch(message, /delete/i);
   assertEquals(events, []);
   assertEquals((await (await members.start(1, CREDENTIALS)).kv.get("a"))?.value, 1);
+});
+
+Deno.test("closing a failed member does not wait for a running queue job", heavy, async () => {
+  await using members = new Members();
+  // The listener tries for this long to record the job's result.
+  const [first, second] = await startPair(members, { timeoutMs: 1_000 });
+  const database = await second.openKv();
+  const [begun, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const listening = database.listenQueue(() => (begun.resolve(), released.promise)).catch(() => {});
+  await (await first.openKv()).enqueue("job");
+  await begun.promise;
+  await first.kv.changeMembers({ remove: [second.nodeId] });
+  await assertRejects(() => second.finished);
+  await second.close();
+  released.resolve();
+  await listening;
 });

@@ -1,6 +1,7 @@
 // A single member of `startMember`: its store, its end and its thread.
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { KvError } from "@raftkv/client";
 import { startMember } from "@raftkv/embed/member";
 import type { NodeEvent } from "@raftkv/server";
 import { run, runOrThrow } from "../../../../tools/run.ts";
@@ -146,4 +147,10 @@ Deno.test("the entry point of startMember loads no node on the app's thread", he
   const isAllowed =
     /^(?:client\/(?!denokv)|core\/(?!raft|replica)|server\/(?:embed\/member|config)\/)/;
   assertEquals(paths.filter((path) => !isAllowed.test(path)), []);
+});
+
+Deno.test("a member starts with a token of the app that it does not know yet", heavy, async () => {
+  await using members = new Members();
+  const { kv } = await members.start(0, { token: "a-token-that-is-created-later" });
+  assertEquals((await assertRejects(() => kv.get("a"), KvError)).code, "unauthenticated");
 });
