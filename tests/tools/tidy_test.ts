@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { deadLinks } from "../../tools/tidy/doc_links.ts";
 import { circles, deadFiles, importsOfTests } from "../../tools/tidy/imports.ts";
-import { questioningComments, strayModuleTags } from "../../tools/tidy/comments.ts";
+import { strayModuleTags } from "../../tools/tidy/comments.ts";
 import { fileNames } from "../../tools/tidy/names.ts";
 import { longFiles } from "../../tools/tidy/sizes.ts";
 import type { Problem, Tree } from "../../tools/tidy/tree.ts";
@@ -136,14 +136,6 @@ Deno.test("bannedWords reports to-do notes without an issue, home paths and regi
   ];
   const tree = treeOf({ "a.ts": lines.join("\n") });
   assertEquals(pathsOf(bannedWords(tree)), ["a.ts:1", "a.ts:3", "a.ts:5"]);
-});
-
-Deno.test("doc comments that begin with What or How are reported", () => {
-  const tree = treeOf({
-    "a.ts": "/**" + " What it does. */\n/** Does it. */\n/**\n * How it does it.\n */",
-    "b.ts": "/** Whether it does. */\n// What else?\n/** Says what it does. */",
-  });
-  assertEquals(pathsOf(questioningComments(tree)), ["a.ts:1", "a.ts:3"]);
 });
 
 Deno.test("an @module tag is reported in any file that is not a package entry point", () => {

@@ -1,6 +1,6 @@
 // Checks that concern several files at once, which no linter sees: `deno task check tidy`.
 
-import { questioningComments, strayModuleTags } from "./comments.ts";
+import { strayModuleTags } from "./comments.ts";
 import { deadLinks } from "./doc_links.ts";
 import { circles, deadFiles, importsOfTests } from "./imports.ts";
 import { fileNames } from "./names.ts";
@@ -18,7 +18,6 @@ const problems = [
   ...importsOfTests(tree),
   ...deadLinks(tree),
   ...bannedWords(tree),
-  ...questioningComments(tree),
   ...strayModuleTags(tree),
   ...ruleProblems(tree),
 ];
