@@ -2,9 +2,9 @@
 // simulator with virtual ones. Each has a contract test that every implementation passes.
 
 import type { LogIndex, LogPosition, NodeId } from "./raft/ids.ts";
-import type { Member } from "./raft/configuration.ts";
+import type { Member } from "./raft/membership/configuration.ts";
 import type { DurableState, PersistBatch } from "./raft/persist.ts";
-import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "./raft/snapshot.ts";
+import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "./raft/snapshot/snapshot.ts";
 import type { StateRestorer } from "./replica/state_machine.ts";
 
 /**

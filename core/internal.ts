@@ -4,7 +4,7 @@
  * @module
  */
 
-export { exchangeUrls } from "./raft/membership.ts";
+export { exchangeUrls } from "./raft/membership/membership.ts";
 export { ContentsOutvotedError } from "./raft/errors.ts";
 export {
   type Facts,
@@ -15,7 +15,7 @@ export {
   type Stop,
   type Verdict,
 } from "./identity/verdict.ts";
-export { isIncomingVoter } from "./raft/configuration.ts";
+export { isIncomingVoter } from "./raft/membership/configuration.ts";
 export {
   APPLIED_VERSION,
   appliedVersionOf,
@@ -24,7 +24,7 @@ export {
   VERSIONS,
 } from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";
-export { memberNamed } from "./raft/member_name.ts";
+export { memberNamed } from "./raft/membership/member_name.ts";
 export { replacementChange } from "./replica/healing.ts";
 export { lacksMemory } from "./replica/learner_quota.ts";
 export { freeBytes } from "./codec/free_bytes.ts";
@@ -81,4 +81,4 @@ export {
   recoveredEntries,
   releaseEntries,
   withLazyEntries,
-} from "./raft/recovered_entries.ts";
+} from "./raft/log/recovered_entries.ts";

@@ -11,7 +11,7 @@
 //
 // Each member has its roles beside it, so that every voter is a member.
 
-import type { Configuration, Member, PendingVoter } from "../raft/configuration.ts";
+import type { Configuration, Member, PendingVoter } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { ByteReader } from "./byte_reader.ts";
 import { ByteWriter } from "./byte_writer.ts";

@@ -1,9 +1,9 @@
 // The tag and the fields of each message between nodes, in the order of their bytes.
 
 import type { ComparisonRound } from "../raft/comparison_message.ts";
-import type { Member } from "../raft/configuration.ts";
+import type { Member } from "../raft/membership/configuration.ts";
 import type { LogIndex, NodeId, ReadRound, Term } from "../raft/ids.ts";
-import type { NewMember } from "../raft/membership.ts";
+import type { NewMember } from "../raft/membership/membership.ts";
 import type {
   AdminRequest,
   AdminResult,

@@ -9,7 +9,12 @@
 // ```
 
 import { toHex } from "../bytes.ts";
-import type { LogHistory, SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot.ts";
+import type {
+  LogHistory,
+  SnapshotChunk,
+  SnapshotMeta,
+  SnapshotPoint,
+} from "../raft/snapshot/snapshot.ts";
 import type { ByteReader } from "./byte_reader.ts";
 import type { ByteWriter } from "./byte_writer.ts";
 import { readConfiguration, writeConfiguration } from "./configuration_codec.ts";

@@ -1,7 +1,7 @@
 // Decides whether two committed positions of one store lie in one history. They always do, unless a
 // disk was set back and a majority has continued from there.
 
-import type { SnapshotPoint } from "../raft/snapshot.ts";
+import type { SnapshotPoint } from "../raft/snapshot/snapshot.ts";
 import type { Relation } from "./relation.ts";
 
 /** A committed entry, and what is recorded of the log up to it. */

@@ -1,7 +1,7 @@
 // Tells two stores apart that have the same members. A majority that lost its directories elects a
 // leader as at a first start, and Raft cannot notice. The incarnations in the configurations show it.
 
-import type { Member } from "../raft/configuration.ts";
+import type { Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { compareIds, compareStores, isOtherDirectory } from "./relation.ts";
 

@@ -15,10 +15,10 @@
 // server/membership/stop_errors.ts. A start rejects with it, and a running node ends in
 // `Node.#stopItself`. A start also refuses files that it cannot use: see server/node/start_node.ts.
 
-import type { Configuration, Member } from "../raft/configuration.ts";
+import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import { ContentsOutvotedError, LogSetBackError } from "../raft/errors.ts";
 import type { NodeId } from "../raft/ids.ts";
-import { hasName } from "../raft/member_name.ts";
+import { hasName } from "../raft/membership/member_name.ts";
 import {
   areTwoClusters,
   compareIds,

@@ -16,7 +16,7 @@ import {
   type NodeId,
   type Term,
 } from "./ids.ts";
-import type { RaftLog } from "./log.ts";
+import type { RaftLog } from "./log/log.ts";
 import type { HardState, PersistBatch } from "./persist.ts";
 
 interface InFlight {

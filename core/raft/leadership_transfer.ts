@@ -2,10 +2,10 @@
 // log, and then asks it to campaign. If no leader is elected within an election timeout and the
 // time of the target's syncs, it continues to lead.
 
-import { isVoter } from "./configuration.ts";
+import { isVoter } from "./membership/configuration.ts";
 import type { NodeId } from "./ids.ts";
 import type { Progress } from "./progress.ts";
-import { graceMsFor } from "./slow_disk.ts";
+import { graceMsFor } from "./timing/slow_disk.ts";
 import { isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
 
 /** The target finishes its present batch, then writes the rest of the log, and then its vote. */

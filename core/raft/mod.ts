@@ -12,7 +12,7 @@ export {
   isVoter,
   type Member,
   type PendingVoter,
-} from "./configuration.ts";
+} from "./membership/configuration.ts";
 export {
   type CorruptEntry,
   type Entry,
@@ -45,8 +45,14 @@ export type { Inspection } from "./inspection.ts";
 export type { StepDownReason } from "./state.ts";
 export { type Instant, systemMsOf } from "./instant.ts";
 export type { ProposeResult, ReadOptions } from "./leader.ts";
-export { hasName, isSuccessorId, NAME_LENGTH_MAX, nameOf, successorId } from "./member_name.ts";
-export type { MembershipChange, MembershipRefusal, NewMember } from "./membership.ts";
+export {
+  hasName,
+  isSuccessorId,
+  NAME_LENGTH_MAX,
+  nameOf,
+  successorId,
+} from "./membership/member_name.ts";
+export type { MembershipChange, MembershipRefusal, NewMember } from "./membership/membership.ts";
 export {
   type AdminRequest,
   type AdminResult,
@@ -98,17 +104,17 @@ export {
   type RaftTiming,
 } from "./options.ts";
 export type { Ready, SnapshotTask } from "./outbox.ts";
-export type { SnapshotDemand } from "./snapshot_demand.ts";
+export type { SnapshotDemand } from "./snapshot/snapshot_demand.ts";
 export { type DurableState, type HardState, isStateLost, type PersistBatch } from "./persist.ts";
-export type { LogRepair } from "./repair.ts";
+export type { LogRepair } from "./log/repair.ts";
 export type {
   EntriesRequest,
   EntriesResponse,
   RepairSnapshotChunk,
   SnapshotOffset,
 } from "./repair_message.ts";
-export type { ChangeResult } from "./membership_change.ts";
-export type { ReadState } from "./pending_reads.ts";
+export type { ChangeResult } from "./membership/membership_change.ts";
+export type { ReadState } from "./reads/pending_reads.ts";
 export { namesOtherDirectories, RESTORED_INDEX_MIN, type Roster } from "../identity/roster.ts";
 export { provesLoss } from "../identity/verdict.ts";
 export type {
@@ -117,7 +123,7 @@ export type {
   SnapshotMeta,
   SnapshotPoint,
   TermStart,
-} from "./snapshot.ts";
+} from "./snapshot/snapshot.ts";
 export type {
   BackupReport,
   BackupState,
@@ -135,7 +141,7 @@ export { quorumValue } from "./quorum.ts";
 export {
   /** @deprecated Renamed to {@linkcode PendingVoter}. */
   type PendingVoter as VoterCandidate,
-} from "./configuration.ts";
+} from "./membership/configuration.ts";
 export {
   /** @deprecated Renamed to {@linkcode CorruptEntry}. */
   type CorruptEntry as LostEntry,
@@ -171,7 +177,7 @@ export {
 export {
   /** @deprecated Renamed to {@linkcode ReadState}. */
   type ReadState as ReadGrant,
-} from "./pending_reads.ts";
+} from "./reads/pending_reads.ts";
 export {
   /** @deprecated Renamed to {@linkcode RepairSnapshotChunk}. */
   type RepairSnapshotChunk as SnapshotSupply,

@@ -2,7 +2,7 @@
 
 import type { Random } from "../random.ts";
 import type { Instant } from "./instant.ts";
-import type { Configuration } from "./configuration.ts";
+import type { Configuration } from "./membership/configuration.ts";
 import type { LogPosition, NodeId } from "./ids.ts";
 import type { DurableState } from "./persist.ts";
 

@@ -6,8 +6,8 @@ import type { Entry } from "./entry.ts";
 import type { LogIndex, NodeId, Term } from "./ids.ts";
 import type { Envelope, RaftMessage } from "./message.ts";
 import type { PersistBatch } from "./persist.ts";
-import type { ReadState } from "./pending_reads.ts";
-import type { SnapshotChunk, SnapshotMeta } from "./snapshot.ts";
+import type { ReadState } from "./reads/pending_reads.ts";
+import type { SnapshotChunk, SnapshotMeta } from "./snapshot/snapshot.ts";
 
 /** Snapshot work for storage. When it is done, the host calls a method of {@linkcode RaftNode}. */
 export type SnapshotTask =

@@ -2,7 +2,7 @@
 
 import type { Entry, StoredEntry } from "./entry.ts";
 import type { BatchId, LogPosition, NodeId, Term } from "./ids.ts";
-import type { SnapshotMeta } from "./snapshot.ts";
+import type { SnapshotMeta } from "./snapshot/snapshot.ts";
 
 /** Term and vote (§5.2). They are one record, so that a crash loses both or neither. */
 export interface HardState {

@@ -2,7 +2,7 @@
 
 import type { Entry } from "./entry.ts";
 import type { LogIndex, LogPosition } from "./ids.ts";
-import type { SnapshotChunk } from "./snapshot.ts";
+import type { SnapshotChunk } from "./snapshot/snapshot.ts";
 
 /** Requests copies of entries that are corrupt on the sender's disk. */
 export interface EntriesRequest {

@@ -3,7 +3,7 @@
 // once the log proves that it had no effect.
 
 import { unreachable } from "../assert.ts";
-import { isJoint, isVoter } from "../raft/configuration.ts";
+import { isJoint, isVoter } from "../raft/membership/configuration.ts";
 import type { Entry, ProposalId } from "../raft/entry.ts";
 import type { LogIndex, LogPosition, NodeId, Term } from "../raft/ids.ts";
 import type {

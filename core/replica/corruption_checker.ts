@@ -5,7 +5,7 @@
 // Hashes are cumulative: states that differ once differ after every later entry. Lost messages and
 // skipped entries therefore only delay the detection.
 
-import type { Configuration } from "../raft/configuration.ts";
+import type { Configuration } from "../raft/membership/configuration.ts";
 import type { LogIndex, NodeId } from "../raft/ids.ts";
 import type { Role, StateHash } from "../raft/message.ts";
 import { type VoteResult, voteResult } from "../raft/quorum.ts";

@@ -1,10 +1,10 @@
 // A node that has lost its directory becomes a new member by an ordinary change of the membership, which
 // the existing quorum commits.
 
-import type { Configuration, Member } from "../raft/configuration.ts";
+import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
-import { hasName, nameOf } from "../raft/member_name.ts";
-import { exchangeUrls, type MembershipChange } from "../raft/membership.ts";
+import { hasName, nameOf } from "../raft/membership/member_name.ts";
+import { exchangeUrls, type MembershipChange } from "../raft/membership/membership.ts";
 
 /**
  * Returns the change that puts a successor in the place of the members with its name or URL. A voter

@@ -1,7 +1,7 @@
 // Decides whether a learner has memory for the state. One that has not would stop all writes with its
 // quota, so it stays a learner and its quota does not count.
 
-import type { Configuration } from "../raft/configuration.ts";
+import type { Configuration } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import type { MemberReport } from "../raft/report_message.ts";
 import type { StateMachine } from "./state_machine.ts";

@@ -1,6 +1,6 @@
 // Compares the clocks that the members have reported, so that no single clock decides a deadline.
 
-import type { Configuration } from "../raft/configuration.ts";
+import type { Configuration } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { type Instant, systemMsOf } from "../raft/instant.ts";
 import { quorumValue } from "../raft/quorum.ts";

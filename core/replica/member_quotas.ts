@@ -1,6 +1,6 @@
 // Decides which of the reported quotas count, and whether a learner's quota lets it vote.
 
-import type { Configuration } from "../raft/configuration.ts";
+import type { Configuration } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { type KnownQuotas, lacksMemory } from "./learner_quota.ts";
 import type { MemberReports } from "./member_reports.ts";

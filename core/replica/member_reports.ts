@@ -2,7 +2,7 @@
 // commands, so that no entry's result depends on the machine that applies it. member_versions.ts,
 // member_clocks.ts and member_quotas.ts each evaluate one subject of the reports.
 
-import type { Configuration } from "../raft/configuration.ts";
+import type { Configuration } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { type Instant, systemMsOf } from "../raft/instant.ts";
 import type {

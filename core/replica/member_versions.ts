@@ -1,6 +1,6 @@
 // Finds the newest versions that all members have reported. The leader begins no later one.
 
-import type { Configuration } from "../raft/configuration.ts";
+import type { Configuration } from "../raft/membership/configuration.ts";
 import type { MemberReports } from "./member_reports.ts";
 import type { Reporting } from "./options.ts";
 

@@ -1,9 +1,9 @@
 // Inputs and outputs of a replica. The host passes them between the replica and clients, peers and disk.
 
 import type { ComparisonRound, ContentHash } from "../raft/comparison_message.ts";
-import type { Configuration, Member } from "../raft/configuration.ts";
+import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { BatchId, LogIndex, LogPosition, NodeId, Term } from "../raft/ids.ts";
-import type { MembershipChange, MembershipRefusal } from "../raft/membership.ts";
+import type { MembershipChange, MembershipRefusal } from "../raft/membership/membership.ts";
 import type {
   Envelope,
   Message,
@@ -16,7 +16,7 @@ import type {
 import type { SnapshotTask } from "../raft/outbox.ts";
 import type { PersistBatch } from "../raft/persist.ts";
 import type { BackupState, MemberReport } from "../raft/report_message.ts";
-import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot.ts";
+import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot/snapshot.ts";
 import type { StateRestorer } from "./state_machine.ts";
 
 /** Identifies a client's request. The host uses each id once. Retries go in the order of their ids. */

@@ -8,7 +8,7 @@ import type { Entry, ProposalId, StoredEntry } from "../raft/entry.ts";
 import type { NodeId } from "../raft/ids.ts";
 import type { Envelope } from "../raft/message.ts";
 import type { PersistBatch } from "../raft/persist.ts";
-import { recoveredEntries } from "../raft/recovered_entries.ts";
+import { recoveredEntries } from "../raft/log/recovered_entries.ts";
 import { appliedVersionOf, VERSIONS } from "../versions.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { Origin } from "./origin.ts";

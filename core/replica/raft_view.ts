@@ -1,6 +1,6 @@
 // The properties of a Raft node that the host of a replica may read.
 
-import type { Configuration, Member } from "../raft/configuration.ts";
+import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { LogIndex, NodeId, Term } from "../raft/ids.ts";
 import type { Inspection } from "../raft/inspection.ts";
 import type { Role } from "../raft/message.ts";

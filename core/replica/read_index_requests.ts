@@ -10,7 +10,7 @@ import { drawId, type Random } from "../random.ts";
 import type { LogIndex, NodeId } from "../raft/ids.ts";
 import type { ReadIndex } from "../raft/message.ts";
 import type { RaftNode } from "../raft/node.ts";
-import type { ReadState } from "../raft/pending_reads.ts";
+import type { ReadState } from "../raft/reads/pending_reads.ts";
 import { NotLeaderBackoff } from "./not_leader_backoff.ts";
 import type { ReadMode, ReadTimings, RequestId } from "./messages.ts";
 import type { ReplicaOutput } from "./output.ts";

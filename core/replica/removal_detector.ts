@@ -1,6 +1,6 @@
 // Detects that this node was removed from its cluster.
 
-import { type Configuration, isJoint } from "../raft/configuration.ts";
+import { type Configuration, isJoint } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 
 /** Reads from the node's log whether the node is a member. */

@@ -1,6 +1,6 @@
 // Keeps a node that lost its directory from founding or serving a second store.
 
-import type { Member } from "../raft/configuration.ts";
+import type { Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import type { Roster, RosterAnswer } from "../identity/roster.ts";
 import { type Fence, judge } from "../identity/verdict.ts";

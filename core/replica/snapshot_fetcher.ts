@@ -4,7 +4,7 @@
 
 import { INDEX_ZERO, type NodeId } from "../raft/ids.ts";
 import type { SnapshotOffset } from "../raft/repair_message.ts";
-import type { SnapshotChunk, SnapshotMeta } from "../raft/snapshot.ts";
+import type { SnapshotChunk, SnapshotMeta } from "../raft/snapshot/snapshot.ts";
 
 /** Maximum number of requests to one member for the same chunk. The delay doubles each time. */
 const ATTEMPTS_MAX = 5;

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import { type Configuration, configurationOf, type LogIndex, type NodeId } from "@raftkv/core/raft";
-import { ConfigurationHistory } from "../../../core/raft/configuration_history.ts";
+import { ConfigurationHistory } from "../../../core/raft/membership/configuration_history.ts";
 
 const at = (index: number) => index as LogIndex;
 const id = (name: string) => name as NodeId;

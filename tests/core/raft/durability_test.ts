@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import type { BatchId, HardState, LogIndex, NodeId, Term } from "@raftkv/core/raft";
 import { Durability } from "../../../core/raft/durability.ts";
-import { RaftLog } from "../../../core/raft/log.ts";
+import { RaftLog } from "../../../core/raft/log/log.ts";
 import { entries, position } from "../../support/harness/raft_messages.ts";
 
 const at = (index: number) => index as LogIndex;

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { Entry, LogIndex, StoredEntry, Term } from "@raftkv/core/raft";
 import { entrySizeBytes } from "@raftkv/core/raft";
 import fc from "fast-check";
-import { bufferUseOf, EntryList } from "../../../core/raft/entry_list.ts";
+import { bufferUseOf, EntryList } from "../../../core/raft/log/entry_list.ts";
 import { heavy } from "../../support/heavy.ts";
 
 function entryAt(index: number, payload = new Uint8Array(index % 7).fill(index)): Entry {

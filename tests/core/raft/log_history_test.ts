@@ -3,7 +3,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
 import { CommitForgottenError, type NodeId, type SnapshotMeta } from "@raftkv/core/raft";
-import { RECORDED_TERMS_MAX } from "../../../core/raft/log_history.ts";
+import { RECORDED_TERMS_MAX } from "../../../core/raft/log/log_history.ts";
 import { type HarnessOptions, RaftHarness } from "../../support/harness/raft_harness.ts";
 import { append, chunk, heartbeat, snapshot } from "../../support/harness/raft_messages.ts";
 

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import { entrySizeBytes, type LogIndex, type Term } from "@raftkv/core/raft";
-import { RaftLog } from "../../../core/raft/log.ts";
+import { RaftLog } from "../../../core/raft/log/log.ts";
 import { entries, position } from "../../support/harness/raft_messages.ts";
 
 const at = (index: number) => index as LogIndex;

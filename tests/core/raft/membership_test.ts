@@ -15,7 +15,7 @@ import {
   nextConfiguration,
   promotionOf,
   withIncarnations,
-} from "../../../core/raft/membership.ts";
+} from "../../../core/raft/membership/membership.ts";
 import { voteResult } from "../../../core/raft/quorum.ts";
 import { subsets, tuples } from "../../support/core/sets.ts";
 

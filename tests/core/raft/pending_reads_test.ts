@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { LogIndex } from "@raftkv/core/raft";
-import { PendingReads } from "../../../core/raft/pending_reads.ts";
+import { PendingReads } from "../../../core/raft/reads/pending_reads.ts";
 
 const at = (index: number) => index as LogIndex;
 

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { configurationOf, type Member, type NodeId, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
 import { healingChange, nextHealingStep, type Survey } from "@raftkv/core/replica";
-import { exchangeUrls, nextConfiguration } from "../../../core/raft/membership.ts";
+import { exchangeUrls, nextConfiguration } from "../../../core/raft/membership/membership.ts";
 
 const memberOf = (id: string): Member => ({ id: id as NodeId, url: `http://${id.slice(0, 2)}` });
 const [N1, N2, N3] = [memberOf("n1"), memberOf("n2"), memberOf("n3")];

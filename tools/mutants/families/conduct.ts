@@ -8,11 +8,11 @@ export const CONDUCT: readonly Mutant[] = [
   {
     row: "I36",
     bug: "a learner votes before it is written down which directory it has",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/membership/membership_change.ts",
     anchor: "  const withIds = withIncarnations(next, state.incarnations) ?? next;",
     replacement: "  const withIds = next;",
     also: [{
-      file: "core/raft/membership_change.ts",
+      file: "core/raft/membership/membership_change.ts",
       anchor: "  if (withIds !== null) {",
       replacement: "  if (withIds !== null && configuration.candidates.length === 0) {",
     }],
@@ -113,7 +113,7 @@ export const CONDUCT: readonly Mutant[] = [
   {
     row: "I40",
     bug: "a leader gives way over a disk that is merely slow",
-    file: "core/raft/slow_disk.ts",
+    file: "core/raft/timing/slow_disk.ts",
     anchor: "  if (writingMs < electionTimeoutMsMin) return null;",
     replacement: "  if (writingMs < state.timing.heartbeatMs) return null;",
     killer: { harness: "sim", seeds: 100, rules: ["I40"] },

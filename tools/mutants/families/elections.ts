@@ -235,7 +235,7 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     row: "E19",
     bug: "a leader whose disk hangs leads on",
-    file: "core/raft/slow_disk.ts",
+    file: "core/raft/timing/slow_disk.ts",
     anchor: "  if (writingMs < electionTimeoutMsMin) return null;",
     replacement: "  if (writingMs < Infinity) return null;",
     killer: { harness: "sim", seeds: 400, rules: ["I41"] },

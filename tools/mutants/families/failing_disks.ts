@@ -75,7 +75,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 250",
     bug: "a follower installs a snapshot that contradicts its committed entries",
-    file: "core/raft/snapshot_transfer.ts",
+    file: "core/raft/snapshot/snapshot_transfer.ts",
     anchor: 'compareHistories(committed, meta) !== "other"',
     replacement: 'compareHistories(committed, committed) !== "other"',
     killer: {
@@ -218,7 +218,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 121",
     bug: "an empty node replaces a member that still answers",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/membership/membership_change.ts",
     anchor: "if (succeedsLivingMember(state, role, change))",
     replacement: "if (change.add.length < 0 && succeedsLivingMember(state, role, change))",
     killer: {

@@ -10,7 +10,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "M1",
     bug: "a leader takes a change before it has committed an entry of its own",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/membership/membership_change.ts",
     anchor: OWN_COMMIT,
     replacement: "  if (index > state.commitIndex) {\n    return { kind",
     killer: {
@@ -23,7 +23,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "M1",
     bug: "a leader takes a change while the one before is not committed",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/membership/membership_change.ts",
     anchor: OWN_COMMIT,
     replacement: "  if (!hasCommittedInTerm(state)) {\n    return { kind",
     killer: { harness: "sim", seeds: 100, rules: ["I16"] },
@@ -39,7 +39,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "M3",
     bug: "a joint configuration stays when its leader is lost",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/membership/membership_change.ts",
     anchor: "  if (isJoint(configuration)) {",
     replacement: `  if (isJoint(configuration) && state.log.termAt(index) !== state.term) return;
   if (isJoint(configuration)) {`,
@@ -48,7 +48,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "M3",
     bug: "a joint configuration is never left",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/membership/membership_change.ts",
     anchor:
       "  if (isJoint(configuration)) {\n    appendConfiguration(state, role, { configuration: leaveJoint(configuration) });\n    return;\n  }",
     replacement: "  if (isJoint(configuration)) return;",
@@ -66,11 +66,11 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "M7",
     bug: "a learner that never answered begins to vote",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/membership/membership_change.ts",
     anchor: "  return isRecentlyActive(state, progress) &&",
     replacement: "  return true || isRecentlyActive(state, progress) &&",
     also: [{
-      file: "core/raft/membership_change.ts",
+      file: "core/raft/membership/membership_change.ts",
       anchor:
         '  if (progress === undefined || progress.state.kind !== "replicate") return false;\n',
       replacement: "  if (progress === undefined) return false;\n",
@@ -88,7 +88,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "M11",
     bug: "a received snapshot does not bring its configuration",
-    file: "core/raft/snapshot_transfer.ts",
+    file: "core/raft/snapshot/snapshot_transfer.ts",
     anchor: "  state.configurations.reset(placedConfigurationOf(meta));",
     replacement:
       "  const { configuration } = state;\n  state.configurations.reset({ index: meta.last.index, configuration });",
@@ -109,7 +109,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "M12",
     bug: "a leader that removed itself leads on",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/membership/membership_change.ts",
     anchor: '    retire(state, role, "not_a_voter");\n    return;\n',
     replacement: "    return;\n",
     killer: { harness: "sim", seeds: 50, rules: ["I17"] },
@@ -150,7 +150,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "own 3",
     bug: "the leader writes a configuration in the middle of a hand-over",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/membership/membership_change.ts",
     anchor: "  if (role.transfer !== null) return;\n  const withIds",
     replacement: "  const withIds",
     killer: {

@@ -16,7 +16,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 201",
     bug: "a restarted follower names another index of the membership, and healing never ends",
-    file: "core/raft/configuration_history.ts",
+    file: "core/raft/membership/configuration_history.ts",
     anchor: "configuration.index ?? last.index",
     replacement: "last.index",
     also: [
@@ -325,7 +325,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 244",
     bug: "a snapshot of another history replaces the last copy of a write",
-    file: "core/raft/snapshot_transfer.ts",
+    file: "core/raft/snapshot/snapshot_transfer.ts",
     anchor: 'compareHistories(committed, meta) !== "other"',
     replacement: 'compareHistories(meta, meta) !== "other"',
     killer: nodeSeeds(["I72"], {

@@ -26,7 +26,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L3",
     bug: "the number of a read round is used again, so that old answers confirm a new round",
-    file: "core/raft/pending_reads.ts",
+    file: "core/raft/reads/pending_reads.ts",
     anchor: "round: ++this.#last as ReadRound",
     replacement: "round: Math.min(++this.#last, 2) as ReadRound",
     killer: { harness: "sim", seeds: 200, rules: ["I24", "I23"] },
@@ -54,7 +54,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L5",
     bug: "a read joins a round that has begun before it",
-    file: "core/raft/pending_reads.ts",
+    file: "core/raft/reads/pending_reads.ts",
     anchor: "    this.#waiting.push(token);",
     replacement:
       "    if (this.#current !== null) (this.#current.tokens as Token[]).push(token);\n    else this.#waiting.push(token);",
@@ -75,7 +75,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L7",
     bug: "a leader relies on promises for longer than clocks may be trusted",
-    file: "core/raft/leader_lease.ts",
+    file: "core/raft/reads/leader_lease.ts",
     anchor: "    sentAtMs + withheldMs - leaseDriftMs,",
     replacement: "    state.nowMs + 2 * withheldMs,",
     killer: { harness: "sim", seeds: 60, rules: ["I25"] },
@@ -91,7 +91,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L7",
     bug: "a voter does not keep its promise",
-    file: "core/raft/leader_lease.ts",
+    file: "core/raft/reads/leader_lease.ts",
     anchor: "  return state.nowMs < state.leaseUntilMs;",
     replacement: "  return false;",
     killer: { harness: "sim", seeds: 200, rules: ["I25"] },

@@ -108,7 +108,7 @@ export const REPAIR: readonly Mutant[] = [
   {
     row: "S7 j",
     bug: "what another history has at the place of a damaged entry is taken for it",
-    file: "core/raft/log.ts",
+    file: "core/raft/log/log.ts",
     anchor: "|| this.termAt(entry.index) !== entry.term) return false;",
     replacement: ") return false;",
     killer: {
@@ -120,7 +120,7 @@ export const REPAIR: readonly Mutant[] = [
   {
     row: "S7 k",
     bug: "a configuration that was had again is not in force",
-    file: "core/raft/repair.ts",
+    file: "core/raft/log/repair.ts",
     anchor: 'if (entry.kind !== "configuration") continue;',
     replacement: "continue;",
     killer: { harness: "test", file: "core/raft/repair_test.ts", name: "a corrupt configuration" },
@@ -128,7 +128,7 @@ export const REPAIR: readonly Mutant[] = [
   {
     row: "S7 l",
     bug: "a node that lost its state does not say that the offered snapshot ends before its log",
-    file: "core/raft/snapshot_transfer.ts",
+    file: "core/raft/snapshot/snapshot_transfer.ts",
     anchor: "respond(state, from, { last: state.log.base, nextOffsetBytes: 0, installed: false });",
     replacement: "",
     killer: {
@@ -141,7 +141,7 @@ export const REPAIR: readonly Mutant[] = [
   {
     row: "S7 m",
     bug: "a snapshot that was made for a node without its state is not given to it",
-    file: "core/raft/snapshot_demand.ts",
+    file: "core/raft/snapshot/snapshot_demand.ts",
     anchor: "if (isWaiting(progress)) startSnapshotTransfer(",
     replacement: "if (false) startSnapshotTransfer(",
     killer: {
@@ -153,7 +153,7 @@ export const REPAIR: readonly Mutant[] = [
   {
     row: "S7 n",
     bug: "a snapshot for which there was no room is tried again at once",
-    file: "core/raft/snapshot_demand.ts",
+    file: "core/raft/snapshot/snapshot_demand.ts",
     anchor: "nowMs >= role.snapshotNotBeforeMs;",
     replacement: "true;",
     killer: {
@@ -178,7 +178,7 @@ export const REPAIR: readonly Mutant[] = [
     row: "S9",
     bug:
       "a node without its state takes a snapshot older than its log, and forgets what it promised",
-    file: "core/raft/snapshot_transfer.ts",
+    file: "core/raft/snapshot/snapshot_transfer.ts",
     anchor: "if (meta.last.index < state.log.base.index) {",
     replacement: "if (false) {",
     killer: {
@@ -203,7 +203,7 @@ export const REPAIR: readonly Mutant[] = [
     row: "S9 c",
     bug:
       "a snapshot of a later term leaves its receiver in the earlier one, whose leader counts it",
-    file: "core/raft/snapshot_transfer.ts",
+    file: "core/raft/snapshot/snapshot_transfer.ts",
     anchor: "  if (meta.last.term > state.term) becomeFollower(state, meta.last.term, null);\n",
     replacement: "",
     killer: {
@@ -215,7 +215,7 @@ export const REPAIR: readonly Mutant[] = [
   {
     row: "own 7",
     bug: "a repair asks for every lost entry but the last",
-    file: "core/raft/repair.ts",
+    file: "core/raft/log/repair.ts",
     anchor: "return log.corrupt.slice(0, POSITIONS_MAX);",
     replacement: "return log.corrupt.slice(0, Math.max(1, log.corrupt.length - 1));",
     killer: {

@@ -68,7 +68,7 @@ export const REPLICATION: readonly Mutant[] = [
   {
     row: "R5",
     bug: "the term at the boundary of a snapshot is forgotten",
-    file: "core/raft/log.ts",
+    file: "core/raft/log/log.ts",
     anchor: "  if (index === this.#base.index) return this.#base.term;",
     replacement: "  if (index === this.#base.index) return 0 as Term;",
     killer: { harness: "sim", seeds: 50, rules: ["I13", "I15", "I38"] },

@@ -23,7 +23,7 @@ export const SLOW_LINKS: readonly Mutant[] = [
   {
     row: "own 341",
     bug: "a follower campaigns while a long message of its leader arrives",
-    file: "core/raft/slow_link.ts",
+    file: "core/raft/timing/slow_link.ts",
     anchor: 'direction === "inbound"',
     replacement: 'direction === "outbound"',
     killer,
@@ -67,7 +67,7 @@ export const SLOW_LINKS: readonly Mutant[] = [
   {
     row: "own 482",
     bug: "a far follower learns of a commit only after its acknowledgement",
-    file: "core/raft/deferral.ts",
+    file: "core/raft/timing/deferral.ts",
     anchor: "FAR_MS_MIN = 10",
     replacement: "FAR_MS_MIN = Infinity",
     killer: { harness: "test", file: "core/raft/distance_test.ts", name: "before it acknowledges" },

@@ -7,7 +7,7 @@ export const SLOWNESS: readonly Mutant[] = [
   {
     row: "own 350",
     bug: "a leader steps down after any sync of an election timeout",
-    file: "core/raft/slow_disk.ts",
+    file: "core/raft/timing/slow_disk.ts",
     anchor: "MARGIN * followersWriteMs(state, leader)",
     replacement: "0",
     killer: livenessSeeds(["I87", "I88"], { only: ["slow-disks", "equal-disks"] }),
@@ -27,7 +27,7 @@ export const SLOWNESS: readonly Mutant[] = [
   {
     row: "own 352",
     bug: "a leader keeps its term through a stall of all disks",
-    file: "core/raft/slow_disk.ts",
+    file: "core/raft/timing/slow_disk.ts",
     anchor: "writingMs >= stallMs",
     replacement: "false",
     killer: {

@@ -6,8 +6,8 @@
 // if the stall lasts. The time since its last entry then counts for no lease. Quick disks that turn slow
 // look like a stall at first, and cost one election.
 
-import { quorumValue } from "./quorum.ts";
-import type { LeaderState, NodeState, StepDownReason } from "./state.ts";
+import { quorumValue } from "../quorum.ts";
+import type { LeaderState, NodeState, StepDownReason } from "../state.ts";
 
 /**
  * The factor by which a batch must outlast another to be clearly slower. On equal disks, one that begins

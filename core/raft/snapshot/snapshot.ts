@@ -1,7 +1,7 @@
 // The description of a snapshot (§7).
 
-import type { Configuration } from "./configuration.ts";
-import type { LogPosition } from "./ids.ts";
+import type { Configuration } from "../membership/configuration.ts";
+import type { LogPosition } from "../ids.ts";
 
 /** The first entry of a term. */
 export interface TermStart extends LogPosition {

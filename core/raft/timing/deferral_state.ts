@@ -1,6 +1,6 @@
 // The facts about one follower from which deferral.ts decides how long its messages may wait.
 
-import { INDEX_ZERO, type LogIndex } from "./ids.ts";
+import { INDEX_ZERO, type LogIndex } from "../ids.ts";
 
 /** The leader's record of what it last sent to a follower, and of who may wait for that follower. */
 export class DeferralState {

@@ -2,11 +2,11 @@
 // the whole cluster (§5.3, Log Matching), so any node's copy serves, with or without a leader. A
 // majority of the logs may be corrupt at different entries and still be repaired.
 
-import { decodeConfiguration } from "../codec/configuration_codec.ts";
-import { type Entry, entrySizeBytes } from "./entry.ts";
-import type { LogPosition } from "./ids.ts";
-import type { SnapshotMeta } from "./snapshot.ts";
-import { intactIndexOf, type NodeState, restoreCommit } from "./state.ts";
+import { decodeConfiguration } from "../../codec/configuration_codec.ts";
+import { type Entry, entrySizeBytes } from "../entry.ts";
+import type { LogPosition } from "../ids.ts";
+import type { SnapshotMeta } from "../snapshot/snapshot.ts";
+import { intactIndexOf, type NodeState, restoreCommit } from "../state.ts";
 
 /** Most entries in one request. */
 const POSITIONS_MAX = 1_024;

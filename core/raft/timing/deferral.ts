@@ -2,8 +2,8 @@
 // two processes, and each append costs a sync, however little it carries. A follower's first message
 // after a pause is never deferred. Only timing depends on this file: quorums are counted as always.
 
-import type { Progress } from "./progress.ts";
-import { isBatching, type LeaderState, type NodeState } from "./state.ts";
+import type { Progress } from "../progress.ts";
+import { isBatching, type LeaderState, type NodeState } from "../state.ts";
 
 /** The round trip from which a follower is far. Those within a region take a few milliseconds. */
 const FAR_MS_MIN = 10;

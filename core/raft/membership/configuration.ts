@@ -1,6 +1,6 @@
 // The members of the cluster and their roles (§6).
 
-import type { LogIndex, NodeId } from "./ids.ts";
+import type { LogIndex, NodeId } from "../ids.ts";
 
 /** A node of the cluster. */
 export interface Member {

@@ -19,10 +19,10 @@
 // 3. A voter that restarts with leases off or a shorter timeout stays down for its old
 //    `electionTimeoutMsMin`, since it forgets its promise.
 
-import { quorumValue } from "./quorum.ts";
-import type { HeartbeatResponse } from "./message.ts";
-import type { Progress } from "./progress.ts";
-import type { LeaderState, LeaseState, NodeState } from "./state.ts";
+import { quorumValue } from "../quorum.ts";
+import type { HeartbeatResponse } from "../message.ts";
+import type { Progress } from "../progress.ts";
+import type { LeaderState, LeaseState, NodeState } from "../state.ts";
 
 /** Creates the lease of a new leader, which no voter has granted yet. */
 export function newLease(now: { readonly nowMs: number; readonly systemMs: number }): LeaseState {

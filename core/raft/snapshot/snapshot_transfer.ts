@@ -1,17 +1,17 @@
 // InstallSnapshot (§7). A leader sends a snapshot chunk by chunk, and the follower names the byte
 // it needs next, so that a broken transfer resumes.
 
-import { invariant } from "../assert.ts";
-import { compareHistories } from "../identity/history.ts";
-import { placedConfigurationOf } from "./configuration_history.ts";
-import { SnapshotConflictError } from "./errors.ts";
-import { indexAfter, type LogIndex, type LogPosition, type NodeId } from "./ids.ts";
-import { committedPointAt } from "./log_history.ts";
-import type { SnapshotRequest, SnapshotResponse } from "./message.ts";
-import type { Progress, SnapshotProgress } from "./progress.ts";
-import { becomeFollower, onLeaderContact } from "./roles.ts";
+import { invariant } from "../../assert.ts";
+import { compareHistories } from "../../identity/history.ts";
+import { placedConfigurationOf } from "../membership/configuration_history.ts";
+import { SnapshotConflictError } from "../errors.ts";
+import { indexAfter, type LogIndex, type LogPosition, type NodeId } from "../ids.ts";
+import { committedPointAt } from "../log/log_history.ts";
+import type { SnapshotRequest, SnapshotResponse } from "../message.ts";
+import type { Progress, SnapshotProgress } from "../progress.ts";
+import { becomeFollower, onLeaderContact } from "../roles.ts";
 import type { SnapshotChunk, SnapshotMeta } from "./snapshot.ts";
-import { applyConfigurationEntry, type NodeState, restoreCommit } from "./state.ts";
+import { applyConfigurationEntry, type NodeState, restoreCommit } from "../state.ts";
 
 /** Most times that the wait for the response to a chunk doubles. */
 const CHUNK_DOUBLINGS_MAX = 2;

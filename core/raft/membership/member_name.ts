@@ -1,8 +1,8 @@
 // The names of members. A member that lost its directory returns as its own successor, under an id
 // that was never used: its name, a dot and eight random hex digits.
 
-import type { Random } from "../random.ts";
-import type { NodeId } from "./ids.ts";
+import type { Random } from "../../random.ts";
+import type { NodeId } from "../ids.ts";
 
 /** Most characters of a name: an id has at most 64. */
 export const NAME_LENGTH_MAX = 55;

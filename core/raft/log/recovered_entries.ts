@@ -1,9 +1,9 @@
 // Reads a recovered log one entry at a time. `DurableState.entries` is an array with an object of about
 // 240 bytes for each entry, so file storage builds it only for a program that asks. A node never does.
 
-import { invariant } from "../assert.ts";
-import type { StoredEntry } from "./entry.ts";
-import type { DurableState } from "./persist.ts";
+import { invariant } from "../../assert.ts";
+import type { StoredEntry } from "../entry.ts";
+import type { DurableState } from "../persist.ts";
 
 /** The entries of a log by their position, from 0 on. */
 export interface EntrySource {

@@ -2,8 +2,8 @@
 // that dies closes no connection. A false suspicion changes nothing while a quorum hears the leader,
 // since it only starts a pre-vote (thesis §9.6).
 
-import { INDEX_ZERO, type LogIndex } from "./ids.ts";
-import type { RaftTiming } from "./options.ts";
+import { INDEX_ZERO, type LogIndex } from "../ids.ts";
+import type { RaftTiming } from "../options.ts";
 
 /** The factor by which a silence must exceed the longest recent one. */
 const MARGIN = 3;

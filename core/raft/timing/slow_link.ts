@@ -2,9 +2,9 @@
 // seconds at 1 Mbit/s. The transport tells both ends while its bytes arrive, and the timers that wait
 // for the peer begin again. They thus measure silence, and not the length of a message.
 
-import type { NodeId } from "./ids.ts";
-import { postponeCampaign } from "./roles.ts";
-import type { NodeState } from "./state.ts";
+import type { NodeId } from "../ids.ts";
+import { postponeCampaign } from "../roles.ts";
+import type { NodeState } from "../state.ts";
 
 /** Handles the arrival of a part of a message, at this node or at the peer. */
 export function onPartArrived(

@@ -2,9 +2,9 @@
 // it. Any number of members may change at once, since a joint configuration needs both majorities.
 // `membership_change.ts` carries the change out.
 
-import { invariant } from "../assert.ts";
+import { invariant } from "../../assert.ts";
 import { type Configuration, isJoint, type Member, type PendingVoter } from "./configuration.ts";
-import type { NodeId } from "./ids.ts";
+import type { NodeId } from "../ids.ts";
 
 /** A node to add. It joins as a learner, so that it delays no commit. */
 export interface NewMember extends Member {

@@ -1,11 +1,11 @@
 // Decides when a leader takes a snapshot for its followers, and how much of the log it keeps for
 // them.
 
-import { INDEX_ZERO, indexMin, type LogIndex } from "./ids.ts";
-import type { Progress } from "./progress.ts";
+import { INDEX_ZERO, indexMin, type LogIndex } from "../ids.ts";
+import type { Progress } from "../progress.ts";
 import type { SnapshotMeta } from "./snapshot.ts";
 import { startSnapshotTransfer } from "./snapshot_transfer.ts";
-import { isRecentlyActive, type NodeState } from "./state.ts";
+import { isRecentlyActive, type NodeState } from "../state.ts";
 
 /**
  * Election timeouts before the leader takes another snapshot for a follower after the disk was

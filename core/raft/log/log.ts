@@ -1,10 +1,10 @@
 // The part of the log that a node has in memory. `Durability` tracks which entries are
 // durable.
 
-import { invariant } from "../assert.ts";
-import { type Entry, isCorrupt, type StoredEntry } from "./entry.ts";
+import { invariant } from "../../assert.ts";
+import { type Entry, isCorrupt, type StoredEntry } from "../entry.ts";
 import { type BufferUse, bufferUseOf, EntryList } from "./entry_list.ts";
-import { indexAfter, indexBefore, type LogIndex, type LogPosition, type Term } from "./ids.ts";
+import { indexAfter, indexBefore, type LogIndex, type LogPosition, type Term } from "../ids.ts";
 
 /**
  * The entries after {@linkcode RaftLog.base}, contiguous and with terms that never decrease. Of

@@ -1,7 +1,7 @@
 // The reads of a leader that wait until a quorum has confirmed its leadership (thesis §6.4).
 
-import type { LogIndex, ReadRound } from "./ids.ts";
-import type { ReadIndex } from "./message.ts";
+import type { LogIndex, ReadRound } from "../ids.ts";
+import type { ReadIndex } from "../message.ts";
 
 /** A read that is safe once the state machine has applied `index`. */
 export interface ReadState<Token> extends ReadIndex {

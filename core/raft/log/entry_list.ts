@@ -7,8 +7,8 @@ import {
   entrySizeBytes,
   isCorrupt,
   type StoredEntry,
-} from "./entry.ts";
-import { indexAfter, type LogIndex, type Term } from "./ids.ts";
+} from "../entry.ts";
+import { indexAfter, type LogIndex, type Term } from "../ids.ts";
 
 /** The number of entries in a block. */
 const BLOCK_ENTRIES = 256;

@@ -1,10 +1,10 @@
 // The configurations in the log. The last one applies, committed or not (thesis §4.1). If the log
 // is truncated, an earlier one applies again.
 
-import { invariant } from "../assert.ts";
+import { invariant } from "../../assert.ts";
 import { type Configuration, isVoter, type Member } from "./configuration.ts";
-import type { LogIndex, NodeId } from "./ids.ts";
-import type { SnapshotPoint } from "./snapshot.ts";
+import type { LogIndex, NodeId } from "../ids.ts";
+import type { SnapshotPoint } from "../snapshot/snapshot.ts";
 
 /** A configuration and the index of its entry. */
 export interface PlacedConfiguration {

@@ -1,7 +1,7 @@
 // Measures the time from an append to its acknowledgement: a round trip, and at least one sync of the
 // follower.
 
-import { INDEX_ZERO, type LogIndex } from "./ids.ts";
+import { INDEX_ZERO, type LogIndex } from "../ids.ts";
 
 /** Times one append to a follower at a time. */
 export class AppendTimer {

@@ -1,11 +1,11 @@
 // The record of recent terms, which outlives their entries. Each snapshot continues the record of the
 // one before it.
 
-import type { CommittedPoint } from "../identity/history.ts";
-import { indexAfter, type LogIndex, type LogPosition, POSITION_ZERO, type Term } from "./ids.ts";
+import type { CommittedPoint } from "../../identity/history.ts";
+import { indexAfter, type LogIndex, type LogPosition, POSITION_ZERO, type Term } from "../ids.ts";
 import type { RaftLog } from "./log.ts";
-import type { TermStart } from "./snapshot.ts";
-import type { NodeState } from "./state.ts";
+import type { TermStart } from "../snapshot/snapshot.ts";
+import type { NodeState } from "../state.ts";
 
 /** The most terms that a snapshot records. */
 export const RECORDED_TERMS_MAX = 128;

@@ -1,11 +1,11 @@
 // Membership changes on the leader (thesis §4). It proposes a joint configuration and then the
 // final one, promotes learners that have caught up, and steps down if it was removed.
 
-import { encodeConfiguration } from "../codec/configuration_codec.ts";
+import { encodeConfiguration } from "../../codec/configuration_codec.ts";
 import { type Configuration, isJoint } from "./configuration.ts";
-import { entrySizeBytes, type ProposalId } from "./entry.ts";
-import { indexAfter, type LogPosition, type NodeId } from "./ids.ts";
-import { appendEntry, hasCommittedInTerm, retire, sendHeartbeat, trackMembers } from "./leader.ts";
+import { entrySizeBytes, type ProposalId } from "../entry.ts";
+import { indexAfter, type LogPosition, type NodeId } from "../ids.ts";
+import { appendEntry, hasCommittedInTerm, retire, sendHeartbeat, trackMembers } from "../leader.ts";
 import { isSuccessorId } from "./member_name.ts";
 import {
   leaveJoint,
@@ -15,10 +15,10 @@ import {
   promotionOf,
   withIncarnations,
 } from "./membership.ts";
-import type { Progress } from "./progress.ts";
-import { majorityOf } from "./quorum.ts";
-import { snapshotIndexOf } from "./snapshot_demand.ts";
-import { CAUGHT_UP_ENTRIES, isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
+import type { Progress } from "../progress.ts";
+import { majorityOf } from "../quorum.ts";
+import { snapshotIndexOf } from "../snapshot/snapshot_demand.ts";
+import { CAUGHT_UP_ENTRIES, isRecentlyActive, type LeaderState, type NodeState } from "../state.ts";
 
 /** Result of proposing a membership change. */
 export type ChangeResult =
