@@ -44,7 +44,8 @@ export {
 export type { Inspection } from "./inspection.ts";
 export type { StepDownReason } from "./state.ts";
 export { type Instant, systemMsOf } from "./instant.ts";
-export type { ProposeResult, ReadOptions } from "./leader.ts";
+export type { ProposeResult } from "./leader.ts";
+export type { ReadOptions } from "./reads/read_index.ts";
 export {
   hasName,
   isSuccessorId,

@@ -2,14 +2,24 @@
 // two processes, and each append costs a sync, however little it carries. A follower's first message
 // after a pause is never deferred. Only timing depends on this file: quorums are counted as always.
 
-import type { Progress } from "../progress.ts";
-import { isBatching, type LeaderState, type NodeState } from "../state.ts";
+import type { FollowerView, LeaderView, TimingState } from "./timing_state.ts";
 
 /** The round trip from which a follower is far. Those within a region take a few milliseconds. */
 const FAR_MS_MIN = 10;
 
+/**
+ * Longest time for which new entries wait for the batch being written, in milliseconds. On a slower
+ * disk the followers can commit them sooner.
+ */
+const BATCHING_MS_MAX = 5;
+
+/** Whether new entries should wait for the batch being written (thesis §10.2.2). */
+export function isBatching(state: TimingState): boolean {
+  return state.durability.isWriting && state.durability.writingForMs(state.nowMs) < BATCHING_MS_MAX;
+}
+
 /** Returns the longest time for which a message is deferred. */
-export function deferralMsOf({ windows }: NodeState<unknown>): number {
+function deferralMsOf({ windows }: TimingState): number {
   return windows.deferralMsMax ?? 0;
 }
 
@@ -17,7 +27,7 @@ export function deferralMsOf({ windows }: NodeState<unknown>): number {
  * Returns when a follower must get new entries. One that the last commit did not wait for gets them in
  * fewer and larger appends. It is back in the quorum as soon as it is faster than a member of that.
  */
-export function appendDueMsOf(state: NodeState<unknown>, progress: Progress): number {
+export function appendDueMsOf(state: TimingState, progress: FollowerView): number {
   const { deferral, nextIndex } = progress;
   const hasUnsent = progress.state.kind === "replicate" && nextIndex <= state.log.lastIndex;
   if (!hasUnsent || deferral.isInQuorum || servesReads(state, progress)) return state.nowMs;
@@ -25,7 +35,7 @@ export function appendDueMsOf(state: NodeState<unknown>, progress: Progress): nu
 }
 
 /** Returns when a follower must learn the commit index. In a stream of writes the next append carries it. */
-export function commitDueMsOf(state: NodeState<unknown>, progress: Progress): number {
+export function commitDueMsOf(state: TimingState, progress: FollowerView): number {
   const { deferral } = progress;
   const commitIndex = learnsCommitEarly(state, progress)
     ? state.commitIndex
@@ -36,24 +46,29 @@ export function commitDueMsOf(state: NodeState<unknown>, progress: Progress): nu
 
 /** Whether a follower is far, and has been sent all committed entries but has not acknowledged them. */
 export function learnsCommitEarly(
-  { commitIndex }: NodeState<unknown>,
-  progress: Progress,
+  { commitIndex }: TimingState,
+  progress: FollowerView,
 ): boolean {
   const { state, matchIndex, nextIndex, roundTripMs } = progress;
   const isFar = roundTripMs >= FAR_MS_MIN && roundTripMs < Infinity;
   return isFar && state.kind === "replicate" && matchIndex < commitIndex && commitIndex < nextIndex;
 }
 
+/** Whether a new round of reads follows the last one so closely that the slower followers are left out. */
+export function isRoundDeferred(state: TimingState, { roundStartedMs }: LeaderView): boolean {
+  return state.nowMs < roundStartedMs + deferralMsOf(state);
+}
+
 /** Returns when a follower that was left out of a round of reads must be asked, too. */
 export function roundDueMsOf(
-  state: NodeState<unknown>,
-  { reads, roundStartedMs }: LeaderState<unknown>,
-  { deferral }: Progress,
+  state: TimingState,
+  { reads, roundStartedMs }: LeaderView,
+  { deferral }: FollowerView,
 ): number {
   return deferral.lacksRound && reads.isOpen ? roundStartedMs + deferralMsOf(state) : Infinity;
 }
 
 /** Whether clients of a follower may be waiting until it has applied an entry. */
-function servesReads({ nowMs, timing }: NodeState<unknown>, { deferral }: Progress): boolean {
+function servesReads({ nowMs, timing }: TimingState, { deferral }: FollowerView): boolean {
   return nowMs < deferral.lastReadMs + timing.heartbeatMs;
 }

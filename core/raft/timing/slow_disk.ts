@@ -7,7 +7,8 @@
 // look like a stall at first, and cost one election.
 
 import { quorumValue } from "../quorum.ts";
-import type { LeaderState, NodeState, StepDownReason } from "../state.ts";
+import type { StepDownReason } from "../state.ts";
+import type { LeaderView, TimingState } from "./timing_state.ts";
 
 /**
  * The factor by which a batch must outlast another to be clearly slower. On equal disks, one that begins
@@ -23,8 +24,8 @@ const LATE_TIMEOUTS_MAX = 5;
 
 /** Returns the reason for which a leader must step down for its disk; null if it has none. */
 export function diskFaultOf(
-  state: NodeState<unknown>,
-  leader: LeaderState<unknown>,
+  state: TimingState,
+  leader: LeaderView,
 ): StepDownReason | null {
   const { durability, nowMs, timing: { electionTimeoutMsMin } } = state;
   const writingMs = durability.writingForMs(nowMs);
@@ -43,7 +44,7 @@ export function diskFaultOf(
  * Returns the time in which a quorum without the leader stores entries. It is infinite unless that quorum
  * is ahead of the leader's disk: its own disks may have stalled since they were last timed.
  */
-function followersWriteMs(state: NodeState<unknown>, leader: LeaderState<unknown>): number {
+function followersWriteMs(state: TimingState, leader: LeaderView): number {
   // A quorum reaches the largest values, so the times are negated.
   return -quorumValue(state.configuration, (id) => {
     const progress = leader.progress.get(id);
@@ -53,10 +54,15 @@ function followersWriteMs(state: NodeState<unknown>, leader: LeaderState<unknown
 }
 
 /** Whether the node leads, and neither its disk nor its commit index has moved for an election timeout. */
-export function isStalled({ role, durability, nowMs, timing }: NodeState<unknown>): boolean {
+export function isStalled({ role, durability, nowMs, timing }: TimingState): boolean {
   if (role.kind !== "leader" || role.uncommittedSinceMs === null) return false;
   const stalledMs = Math.min(durability.writingForMs(nowMs), nowMs - role.uncommittedSinceMs);
   return stalledMs >= timing.electionTimeoutMsMin;
+}
+
+/** Whether the batch that is being written has taken an election timeout or longer. */
+export function isDiskHanging({ durability, nowMs, timing }: TimingState): boolean {
+  return durability.writingForMs(nowMs) >= timing.electionTimeoutMsMin;
 }
 
 /**
@@ -64,7 +70,7 @@ export function isStalled({ role, durability, nowMs, timing }: NodeState<unknown
  * `syncMsMin` if that is longer. The limit keeps one stall from delaying the next election.
  */
 export function graceMsFor(
-  { durability, timing }: NodeState<unknown>,
+  { durability, timing }: TimingState,
   syncs: number,
   { syncMsMin = 0 } = {},
 ): number {

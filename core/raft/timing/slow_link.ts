@@ -3,12 +3,12 @@
 // for the peer begin again. They thus measure silence, and not the length of a message.
 
 import type { NodeId } from "../ids.ts";
-import { postponeCampaign } from "../roles.ts";
-import type { NodeState } from "../state.ts";
+import { postponeCampaign } from "./election_timer.ts";
+import type { TimingState } from "./timing_state.ts";
 
 /** Handles the arrival of a part of a message, at this node or at the peer. */
 export function onPartArrived(
-  state: NodeState<unknown>,
+  state: TimingState,
   peer: NodeId,
   direction: "inbound" | "outbound",
 ): void {

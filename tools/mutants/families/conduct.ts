@@ -105,7 +105,7 @@ export const CONDUCT: readonly Mutant[] = [
   {
     row: "I40",
     bug: "a leader that is answered late gives way at once",
-    file: "core/raft/leader.ts",
+    file: "core/raft/timing/step_down.ts",
     anchor: "  return state.nowMs - contact < state.timing.electionTimeoutMsMax;",
     replacement: "  return state.nowMs - contact < state.timing.electionTimeoutMsMin;",
     killer: { harness: "sim", seeds: 100, rules: ["I40"] },

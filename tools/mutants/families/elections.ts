@@ -275,7 +275,7 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     row: "E-10",
     bug: "the wait after a vote that was split does not grow",
-    file: "core/raft/roles.ts",
+    file: "core/raft/timing/election_timer.ts",
     anchor: "heartbeatMs / 20 * 4 ** state.campaigns",
     replacement: "heartbeatMs / 20",
     killer: {
@@ -296,7 +296,7 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     row: "E-15",
     bug: "two pre-candidates that ask each other both go on, and split the vote",
-    file: "core/raft/election.ts",
+    file: "core/raft/timing/campaign.ts",
     anchor: "  return peer < state.id || !isUpToDate(state.log.last, last);",
     replacement: "  return !isUpToDate(state.log.last, last);",
     killer: { harness: "sim", seeds: 50, rules: ["I49"] },
@@ -304,7 +304,7 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     row: "E-21",
     bug: "a node whose disk has just turned slow expects a quick vote request",
-    file: "core/raft/election.ts",
+    file: "core/raft/timing/campaign.ts",
     anchor: "syncMsMin: hangingMs",
     replacement: "syncMsMin: 0",
     killer: {
@@ -316,7 +316,7 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     row: "E-22",
     bug: "a node campaigns while it writes the entries that queued up in a stall",
-    file: "core/raft/election.ts",
+    file: "core/raft/timing/campaign.ts",
     anchor: " || isDiskCatchingUp(state)",
     replacement: "",
     killer: {
@@ -328,7 +328,7 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     row: "E-13",
     bug: "a leader hands over to a voter that lacks entries which the others have received",
-    file: "core/raft/leader.ts",
+    file: "core/raft/timing/successor.ts",
     anchor: "b.expectedIndex - a.expectedIndex ||",
     replacement: "",
     killer: {

@@ -126,7 +126,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "own 1",
     bug: "a hand-over goes to a voter that has not answered for long",
-    file: "core/raft/leadership_transfer.ts",
+    file: "core/raft/timing/successor.ts",
     anchor: ".filter((progress) => isRecentlyActive(state, progress))",
     replacement: "",
     killer: {
@@ -138,7 +138,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "own 2",
     bug: "a hand-over goes to a learner",
-    file: "core/raft/leadership_transfer.ts",
+    file: "core/raft/timing/successor.ts",
     anchor: ".filter((progress) => isVoter(state.configuration, progress.id))",
     replacement: "",
     killer: {
@@ -162,7 +162,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "own 4",
     bug: "a leader that removed itself hands over to a learner",
-    file: "core/raft/leader.ts",
+    file: "core/raft/timing/successor.ts",
     anchor: ".filter(({ id }) => state.configuration.voters.includes(id))\n",
     replacement: "",
     killer: {
@@ -174,7 +174,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "own 5",
     bug: "a leader that removed itself hands over to the voter that is furthest behind",
-    file: "core/raft/leader.ts",
+    file: "core/raft/timing/successor.ts",
     anchor: "b.matchIndex - a.matchIndex ||",
     replacement: "a.matchIndex - b.matchIndex ||",
     killer: {

@@ -10,7 +10,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L1, L5",
     bug: "a leader serves reads without asking anyone",
-    file: "core/raft/leader.ts",
+    file: "core/raft/reads/read_index.ts",
     anchor: CONFIRMED,
     replacement: "    const quorumRound = Infinity;",
     killer: { harness: "sim", seeds: 200, rules: ["I24", "I23"] },
@@ -18,7 +18,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L2",
     bug: "a new leader serves reads before it has committed in its own term",
-    file: "core/raft/leader.ts",
+    file: "core/raft/reads/read_index.ts",
     anchor: "      if (!role.reads.hasWaiting || !hasCommittedInTerm(state)) return;",
     replacement: "      if (!role.reads.hasWaiting) return;",
     killer: { harness: "sim", seeds: 100, rules: ["I24", "I23", "I57"] },
@@ -63,7 +63,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L6",
     bug: "one answer is enough to confirm a leadership, in clusters of any size",
-    file: "core/raft/leader.ts",
+    file: "core/raft/reads/read_index.ts",
     anchor: CONFIRMED,
     replacement:
       `    const rounds = [...role.progress.values()].map(({ ackedRound }) => ackedRound);

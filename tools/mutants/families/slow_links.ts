@@ -47,9 +47,9 @@ export const SLOW_LINKS: readonly Mutant[] = [
   {
     row: "own 480",
     bug: "a hand-over ignores distance",
-    file: "core/raft/leadership_transfer.ts",
-    anchor: "a.roundTripMs - b.roundTripMs",
-    replacement: "0",
+    file: "core/raft/timing/successor.ts",
+    anchor: ".sort((a, b) => a.roundTripMs - b.roundTripMs)",
+    replacement: ".sort(() => 0)",
     killer: {
       harness: "test",
       file: "core/raft/distance_test.ts",
@@ -59,7 +59,7 @@ export const SLOW_LINKS: readonly Mutant[] = [
   {
     row: "own 481",
     bug: "a hand-over waits for a near voter whose disk hangs",
-    file: "core/raft/leadership_transfer.ts",
+    file: "core/raft/timing/successor.ts",
     anchor: " && lagMs <= best.roundTripMs",
     replacement: "",
     killer: { harness: "test", file: "core/raft/distance_test.ts", name: "only if it keeps up" },

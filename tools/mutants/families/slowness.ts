@@ -39,7 +39,7 @@ export const SLOWNESS: readonly Mutant[] = [
   {
     row: "own 353",
     bug: "a candidate allows no time for the syncs of its voters",
-    file: "core/raft/election.ts",
+    file: "core/raft/timing/campaign.ts",
     anchor: "const VOTER_SYNCS = 2;",
     replacement: "const VOTER_SYNCS = 0;",
     killer: {
@@ -77,7 +77,7 @@ export const SLOWNESS: readonly Mutant[] = [
   {
     row: "own 356",
     bug: "a transfer allows no time for the syncs of its target",
-    file: "core/raft/leadership_transfer.ts",
+    file: "core/raft/timing/successor.ts",
     anchor: "const TARGET_SYNCS = 3;",
     replacement: "const TARGET_SYNCS = 0;",
     killer: {

@@ -1,0 +1,74 @@
+// Decides whether a node campaigns earlier or later than the election timer of §5.2 says: earlier if
+// its leader has fallen silent, and later if a disk is slow or a better candidate is campaigning.
+
+import { isUpToDate, type LogIndex, type LogPosition, type NodeId } from "../ids.ts";
+import { isVoter } from "../membership/configuration.ts";
+import { campaignSoon } from "./election_timer.ts";
+import { graceMsFor, isDiskHanging } from "./slow_disk.ts";
+import type { TimingState } from "./timing_state.ts";
+
+/** A voter finishes its present batch, and then writes its vote. */
+const VOTER_SYNCS = 2;
+
+/** Returns true, once, when the failure detector suspects the leader and no slow command explains its silence. */
+export function suspectsLeader(state: TimingState): boolean {
+  const { detector, nowMs } = state;
+  return detector !== null && detector.check(nowMs) && areQuickAfter(state, detector.appliedIndex);
+}
+
+/** Whether no entry after `index` could keep a leader from sending heartbeats while it applies it. */
+function areQuickAfter({ log, isQuick }: TimingState, index: LogIndex): boolean {
+  return isQuick === undefined || [...log.intactEntriesAfter(index)]
+    .every(({ kind, payload }) => kind !== "command" || isQuick(payload));
+}
+
+/** Whether `peer` should campaign rather than this node, when both could win an election. */
+export function isPreferred(state: TimingState, peer: NodeId, last: LogPosition): boolean {
+  if (!isVoter(state.configuration, peer)) return false;
+  return peer < state.id || !isUpToDate(state.log.last, last);
+}
+
+/** Postpones a campaign by half a heartbeat while the disk could not write a vote. Returns whether it did. */
+export function maybeWaitForDisk(state: TimingState): boolean {
+  if (!(isDiskHanging(state) || isDiskCatchingUp(state))) return false;
+  state.electionDeadlineMs = state.nowMs + state.timing.heartbeatMs / 2;
+  return true;
+}
+
+/**
+ * Whether the disk is writing what queued up behind a batch that hung. A vote would wait for that write
+ * anyway. If the node asked for pre-votes now, its peers might give up before the vote request arrives.
+ * The wait ends a heartbeat before this batch would count as hung, so it never prevents a campaign.
+ */
+function isDiskCatchingUp({ durability, nowMs, timing }: TimingState): boolean {
+  return durability.isWriting && durability.lastWriteMs >= timing.electionTimeoutMsMin &&
+    durability.writingForMs(nowMs) < timing.electionTimeoutMsMin - timing.heartbeatMs;
+}
+
+/**
+ * Lets a deposed leader campaign once the later term is durable. Voters that have just heard this node
+ * ignore the candidate of that term. Those that do vote began their syncs when this node did.
+ */
+export function campaignIfDeposed(state: TimingState): void {
+  if (!state.isDeposed || !state.durability.holds(state.term, state.votedFor)) return;
+  state.votesDueMs = state.nowMs + graceMsFor(state, VOTER_SYNCS - 1);
+  campaignSoon(state);
+}
+
+/** Postpones this node's next campaign by the time that its peers need to write their votes. */
+export function allowForVotes(state: TimingState): void {
+  const { durability, nowMs } = state;
+  // On a disk that has just turned slow, the last finished batch was still a quick one.
+  const hangingMs = isDiskHanging(state) ? durability.writingForMs(nowMs) : 0;
+  const graceMs = graceMsFor(state, VOTER_SYNCS, { syncMsMin: hangingMs });
+  state.votesDueMs = nowMs + graceMs;
+  state.electionDeadlineMs += graceMs;
+}
+
+/**
+ * Postpones this node's campaign after the first pre-vote that it grants. The peer asks for votes only
+ * after a sync, and a rival that began meanwhile would split the vote.
+ */
+export function onPreVoteGranted(state: TimingState): void {
+  if (state.votesDueMs === -Infinity) allowForVotes(state);
+}

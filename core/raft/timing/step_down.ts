@@ -1,0 +1,23 @@
+// Decides when a leader gives up its leadership. Stepping down is always safe.
+
+import { quorumValue } from "../quorum.ts";
+import type { StepDownReason } from "../state.ts";
+import { diskFaultOf } from "./slow_disk.ts";
+import type { LeaderView, TimingState } from "./timing_state.ts";
+
+/** Returns why the leader should step down now: it has lost its quorum, or its disk is slow. Null if neither. */
+export function reasonToStepDown(state: TimingState, leader: LeaderView): StepDownReason | null {
+  return isQuorumActive(state, leader) ? diskFaultOf(state, leader) : "no_quorum";
+}
+
+/**
+ * Whether a quorum has answered within an election timeout (check-quorum, thesis §6.2). Without
+ * one, another node may lead, and clients are better served there.
+ */
+function isQuorumActive(state: TimingState, leader: LeaderView): boolean {
+  const contact = quorumValue(
+    state.configuration,
+    (id) => id === state.id ? Infinity : leader.progress.get(id)?.lastContactMs ?? -Infinity,
+  );
+  return state.nowMs - contact < state.timing.electionTimeoutMsMax;
+}

@@ -1,0 +1,72 @@
+// Chooses the voter to which a leader hands over. The choice only makes the election quick: the
+// successor must still win it under the usual rules.
+
+import type { NodeId } from "../ids.ts";
+import { isVoter } from "../membership/configuration.ts";
+import { isRecentlyActive } from "../state.ts";
+import { graceMsFor } from "./slow_disk.ts";
+import type { FollowerView, LeaderView, TimingState } from "./timing_state.ts";
+
+/** The target finishes its present batch, then writes the rest of the log, and then its vote. */
+const TARGET_SYNCS = 3;
+
+/**
+ * Returns the successor of a leader that steps down at once: the nearest voter with the longest log. Entries
+ * that are not yet acknowledged count, because voters that hold them refuse a candidate that does not.
+ */
+export function successorAmong<Follower extends FollowerView>(
+  state: TimingState,
+  followers: Iterable<Follower>,
+): Follower | undefined {
+  const [successor] = [...followers]
+    .filter(({ id }) => state.configuration.voters.includes(id))
+    .sort((a, b) =>
+      b.expectedIndex - a.expectedIndex || b.matchIndex - a.matchIndex ||
+      a.roundTripMs - b.roundTripMs
+    );
+  return successor;
+}
+
+/**
+ * Returns the target of a leadership transfer: `target` if it is an active voter, or without a target the
+ * nearest active voter that keeps up. Null if there is none.
+ */
+export function transferTargetOf(
+  state: TimingState,
+  leader: LeaderView,
+  target: NodeId | null,
+): NodeId | null {
+  const voters = [...leader.progress.values()]
+    .filter((progress) => isVoter(state.configuration, progress.id))
+    .filter((progress) => target === null || progress.id === target)
+    .filter((progress) => isRecentlyActive(state, progress))
+    .sort((a, b) =>
+      Number(isReplicating(b)) - Number(isReplicating(a)) || b.matchIndex - a.matchIndex
+    );
+  const [best] = voters;
+  if (best === undefined) return null;
+  const [chosen = best] = voters.filter((each) => keepsUp(each, { best, nowMs: state.nowMs }))
+    .sort((a, b) => a.roundTripMs - b.roundTripMs);
+  return chosen.id;
+}
+
+/** Returns the time at which a transfer that begins now is given up. */
+export function transferDeadlineMs(state: TimingState): number {
+  return state.nowMs + state.timing.electionTimeoutMsMin + graceMsFor(state, TARGET_SYNCS);
+}
+
+/** Whether a follower has the log of the `best` one, or stores entries within a round trip after it. */
+function keepsUp(
+  progress: FollowerView,
+  { best, nowMs }: { best: FollowerView; nowMs: number },
+): boolean {
+  if (!isReplicating(progress)) return false;
+  if (progress.matchIndex === best.matchIndex) return true;
+  const lagMs = progress.appendTimer.durationMsAt(nowMs) - best.appendTimer.durationMsAt(nowMs);
+  return progress.maySend() && best.roundTripMs < Infinity && lagMs <= best.roundTripMs;
+}
+
+/** A follower whose connection has just broken is still active, but the leader only probes it. */
+function isReplicating({ state }: FollowerView): boolean {
+  return state.kind === "replicate";
+}

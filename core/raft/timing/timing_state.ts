@@ -1,0 +1,76 @@
+// The part of a node's state that the files of this folder get. They decide when something happens:
+// when to campaign, step down, transfer the leadership or send a message. Raft is safe under any
+// timing (§5.6), so a mistake here can cost an election or some latency, but no committed entry.
+//
+// These types keep it that way. They can write only timers and measurements. They cannot reach the
+// outbox, and cannot change the term, the vote, the log, a match index or the commit index.
+
+import type { Durability } from "../durability.ts";
+import type { NodeId } from "../ids.ts";
+import type { RaftLog } from "../log/log.ts";
+import type { Progress } from "../progress.ts";
+import type { LeaderState, NodeState } from "../state.ts";
+
+/** The fields of a node that timing may change. */
+type Timers = Pick<
+  NodeState<unknown>,
+  "electionDeadlineMs" | "votesDueMs" | "detector" | "campaigns" | "isDeposed"
+>;
+
+/** The fields of a node that timing may only read. */
+type Facts = Pick<
+  NodeState<unknown>,
+  | "id"
+  | "timing"
+  | "windows"
+  | "random"
+  | "isQuick"
+  | "nowMs"
+  | "term"
+  | "votedFor"
+  | "leaderId"
+  | "leaseUntilMs"
+  | "commitIndex"
+  | "applyingIndex"
+  | "configuration"
+>;
+
+/** A node as timing sees it. Every {@linkcode NodeState} has this type. */
+export interface TimingState extends Timers, Readonly<Facts> {
+  readonly role: LeaderView | { readonly kind: "follower" | "pre_candidate" | "candidate" };
+  readonly log: Pick<RaftLog, "last" | "lastIndex" | "intactEntriesAfter">;
+  readonly durability: Pick<
+    Durability,
+    "index" | "holds" | "isWriting" | "writingForMs" | "lastWriteMs" | "usualWriteMs"
+  >;
+}
+
+type LeaderFacts = Pick<
+  LeaderState<unknown>,
+  "kind" | "roundStartedMs" | "uncommittedSinceMs" | "voteWriteMs"
+>;
+
+/** The state of a leader as timing sees it. */
+export interface LeaderView extends Readonly<LeaderFacts> {
+  readonly progress: ReadonlyMap<NodeId, FollowerView>;
+  readonly reads: { readonly isOpen: boolean };
+}
+
+type FollowerFacts = Pick<
+  Progress,
+  | "id"
+  | "matchIndex"
+  | "nextIndex"
+  | "expectedIndex"
+  | "lastContactMs"
+  | "roundTripMs"
+  | "appendTimer"
+  | "deferral"
+  | "maySend"
+  | "onPartArrived"
+>;
+
+/** The leader's {@linkcode Progress} of one follower as timing sees it. */
+export interface FollowerView extends Readonly<FollowerFacts> {
+  readonly state: Pick<Progress["state"], "kind">;
+}
