@@ -2,7 +2,7 @@
 
 import type { LogIndex, Term } from "./ids.ts";
 
-/** A message of a comparison. */
+/** A message with which the members compare the hashes of their stores. */
 export type ComparisonMessage =
   /** A member asks the leader for a round. */
   | { readonly type: "comparison_request" }
@@ -11,11 +11,14 @@ export type ComparisonMessage =
   /** A member tells all others its hash. */
   | { readonly type: "comparison_hash" } & ContentHash;
 
-/** One comparison of all members. An idle cluster has many at the same index. */
+/**
+ * Identifies one comparison of all members' contents. In an idle cluster, many rounds have the same
+ * index.
+ */
 export interface ComparisonRound {
   /** The term of the leader that began it. */
   readonly term: Term;
-  /** Orders the rounds of a term. */
+  /** The sequence number of the round within its term. */
   readonly number: number;
   /** The entry after which each member hashes its contents. */
   readonly index: LogIndex;
@@ -25,8 +28,8 @@ export interface ComparisonRound {
 export interface ContentHash {
   /** The round. */
   readonly round: ComparisonRound;
-  /** The hash of its contents. */
+  /** The hash of the member's contents at the round's index. */
   readonly hash: string;
-  /** The time for which it has worked on the hash. */
+  /** The milliseconds that the member spent computing the hash. */
   readonly workMs: number;
 }

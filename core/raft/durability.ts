@@ -23,24 +23,26 @@ interface InFlight {
   readonly ticket: BatchId;
   readonly hardState: HardState | null;
   readonly repairs: readonly LogIndex[];
-  /** Last entry of the batch that is still in the log: a truncation lowers it. */
+  /**
+   * The last entry of the batch that is still in the log. A truncation during the write lowers it.
+   */
   through: LogIndex;
   readonly sinceMs: number;
 }
 
-/** The durable part of term, vote and log. */
+/** Tracks how much of a node's term, vote and log is on disk, and forms the next batch to write. */
 export class Durability {
   #hardState: HardState;
-  /** The last entry of the present log that is on disk. */
+  /** The index up to which the log in memory has been written to disk. */
   #written: LogIndex;
-  /** Indexes up to there whose entries are corrupt on disk, in order. */
+  /** The indexes up to `#written` whose entries are corrupt on disk, in ascending order. */
   #corrupt: readonly LogIndex[];
   #inFlight: InFlight | null = null;
   #tickets = 0;
-  /** The times of the last three batches, the newest first. */
+  /** The durations of the last three batches in milliseconds, the newest first. */
   readonly #writesMs: number[] = [];
 
-  /** @param log As storage recovered it. */
+  /** @param log The log as storage has recovered it. */
   constructor(hardState: HardState, log: Pick<RaftLog, "lastIndex" | "corrupt">) {
     this.#hardState = hardState;
     this.#written = log.lastIndex;
@@ -52,7 +54,7 @@ export class Durability {
     return this.#hardState.term;
   }
 
-  /** The last entry that is durable with all before it. */
+  /** The highest index up to which every entry is durable and intact. */
   get index(): LogIndex {
     const first = this.#corrupt[0];
     return first === undefined ? this.#written : indexMin(this.#written, indexBefore(first));
@@ -68,12 +70,15 @@ export class Durability {
     return this.#writesMs[0] ?? 0;
   }
 
-  /** The median time of the last three batches, which a single slow or quick one does not move. */
+  /**
+   * The median duration of the last three batches, which a single slow or quick batch does not
+   * change.
+   */
   get usualWriteMs(): number {
     return this.#writesMs.toSorted((a, b) => a - b)[1] ?? this.lastWriteMs;
   }
 
-  /** Returns for how many milliseconds a batch has been written; 0 if there is none. */
+  /** Returns how many milliseconds the current batch has been in progress; 0 if none is. */
   writingForMs(nowMs: number): number {
     return this.#inFlight === null ? 0 : nowMs - this.#inFlight.sinceMs;
   }
@@ -83,7 +88,9 @@ export class Durability {
     return this.#hardState.term === term && this.#hardState.votedFor === votedFor;
   }
 
-  /** Discounts the entries from `from` on, which the log has dropped. */
+  /**
+   * Stops counting the entries from index `from` on as durable, since the log was truncated there.
+   */
   onTruncated(from: LogIndex): void {
     this.#written = indexMin(this.#written, indexBefore(from));
     if (this.#corrupt.length > 0) this.#corrupt = this.#corrupt.filter((index) => index < from);
@@ -92,7 +99,10 @@ export class Durability {
     }
   }
 
-  /** Continues with the log that is left after a snapshot replaced it or its beginning. */
+  /**
+   * Treats the log as written after a snapshot has been installed in place of it, or of its
+   * beginning.
+   */
   onInstalled(log: Pick<RaftLog, "base" | "lastIndex">): void {
     invariant(this.#inFlight === null, "no batch is written while a snapshot is installed");
     this.#written = log.lastIndex;

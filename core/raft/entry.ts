@@ -10,9 +10,12 @@ import type { LogIndex, LogPosition, Term } from "./ids.ts";
  */
 export type EntryKind = "noop" | "command" | "configuration";
 
-/** Identifies the request from which an entry comes. The node that forwarded it recognizes it by this. */
+/**
+ * Identifies the request that proposed an entry, so that the node that forwarded it can recognize
+ * the entry.
+ */
 export interface ProposalId {
-  /** The random number of the process that forwarded the request; 0 if the leader took it itself. */
+  /** The random id of the process that forwarded the request; 0 if the leader received it itself. */
   readonly sender: number;
   /** The number that this process gave the request. */
   readonly requestId: number;
@@ -20,11 +23,11 @@ export interface ProposalId {
 
 /** One record of the replicated log. */
 export interface Entry {
-  /** Its index in the log. */
+  /** The entry's index in the log. */
   readonly index: LogIndex;
   /** The term of the leader that created it. */
   readonly term: Term;
-  /** Its kind. */
+  /** Whether the entry is a command, a no-op or a configuration. */
   readonly kind: EntryKind;
   /**
    * The leader's wall clock when it created the entry, in milliseconds since 1970. The state
@@ -33,11 +36,17 @@ export interface Entry {
   readonly timeMs: number;
   /** The command or configuration in its encoded form; empty for a no-op. Never changed. */
   readonly payload: Uint8Array;
-  /** The request from which it comes. A copy of the entry may lack it, so no state may depend on it. */
+  /**
+   * The request that proposed the entry. A copy of the entry may lack this, so no state may depend
+   * on it.
+   */
   readonly proposal?: ProposalId;
 }
 
-/** An entry that is corrupt on disk. By its position any other node can supply a copy. */
+/**
+ * An entry that is corrupt on disk. Its index and term are known, so any other node can supply a
+ * copy.
+ */
 export interface CorruptEntry extends LogPosition {
   /** Distinguishes it from an {@linkcode Entry}. */
   readonly kind: "lost";

@@ -17,7 +17,7 @@ export class StateDivergedError extends Error {
   /** The hashes of other replicas. */
   readonly heard: ReadonlyMap<NodeId, string>;
 
-  /** Takes the hashes. */
+  /** Creates the error from this replica's hash and those of its peers. */
   constructor(
     found: {
       readonly index: LogIndex;
@@ -36,9 +36,12 @@ export class StateDivergedError extends Error {
   }
 }
 
-/** A majority of the voters have other contents than this node. It may still be the one that is right. */
+/**
+ * A majority of the voters have different contents from this node. This node may still be the
+ * correct one.
+ */
 export class ContentsOutvotedError extends StateDivergedError {
-  /** Takes the hashes of all members, with that of this node. */
+  /** Creates the error from the hashes of all members, including this node. */
   constructor(
     { index, hashes, nodeId }: {
       readonly index: LogIndex;
@@ -59,7 +62,10 @@ export class ContentsOutvotedError extends StateDivergedError {
  * may be the only one with it, and must not replace it.
  */
 export class CommitForgottenError extends StateDivergedError {
-  /** Takes the committed entry and the term of the leader's. */
+  /**
+   * Creates the error from this node's committed entry, and the term that the leader has at its
+   * index.
+   */
   constructor(
     { index, term }: LogPosition,
     { leader, theirs }: { readonly leader: NodeId; readonly theirs: Term },
@@ -73,7 +79,7 @@ export class CommitForgottenError extends StateDivergedError {
 
 /** A member's snapshot contradicts the entries that this node has committed. */
 export class SnapshotConflictError extends CommitForgottenError {
-  /** Takes the last committed entry, and the last one of the snapshot. */
+  /** Creates the error from this node's last committed entry and the snapshot's last entry. */
   constructor(
     committed: LogPosition,
     { sender, last }: { readonly sender: NodeId; readonly last: LogPosition },
@@ -96,7 +102,10 @@ export class LogSetBackError extends InvariantViolation {
   /** Always `LogSetBackError`. */
   override readonly name = "LogSetBackError";
 
-  /** Takes the last entry that this node has acknowledged, and the last one in its log. */
+  /**
+   * Creates the error from the last index that this node has acknowledged, and the last one in its
+   * log.
+   */
   constructor(detail: { readonly to: LogIndex; readonly last: LogIndex }) {
     super("the commit index stays inside the log", detail);
     this.message =

@@ -4,7 +4,7 @@ import type { Entry } from "./entry.ts";
 import type { LogIndex, NodeId } from "./ids.ts";
 import type { NodeState } from "./state.ts";
 
-/** Votes, timer, end of the log and progress of followers. */
+/** A copy of a node's votes, election timer, last log entries and followers' progress. */
 export interface Inspection {
   /** The candidate that has the node's vote in its term. */
   readonly votedFor: NodeId | null;
@@ -16,7 +16,7 @@ export interface Inspection {
   readonly durableIndex: LogIndex;
   /** The last compacted entry. */
   readonly baseIndex: LogIndex;
-  /** The last entries of the log, without those lost to damage. */
+  /** The last entries of the log, without the corrupt ones. */
   readonly entries: readonly Entry[];
   /** Match and next index of each follower (§5.3); empty unless the node leads. */
   readonly progress: readonly {

@@ -8,8 +8,9 @@ export interface Instant {
    */
   readonly monotonicMs: number;
   /**
-   * Milliseconds since 1970. The leader writes it into entries, and the store's leases count its
-   * differences. The host of a store therefore advances it with the monotonic clock.
+   * Milliseconds since 1970. The leader writes this time into entries, and key leases expire by the
+   * differences between those timestamps. A key-value node therefore advances it with the monotonic
+   * clock, so that it does not jump.
    */
   readonly wallMs: number;
   /** The system clock in milliseconds since 1970; jumps when it is corrected. Default: `wallMs`. */

@@ -34,7 +34,10 @@ export function advanceTransfer<Token>(state: NodeState<Token>): void {
   state.outbox.send(target.id, { type: "timeout_now", term: state.term });
 }
 
-/** Ends a transfer that timed out. The next one waits for a heartbeat, so that writes continue. */
+/**
+ * Ends a transfer that has timed out. The next one may begin only a heartbeat later, so that some
+ * writes get through.
+ */
 export function expireTransfer(state: NodeState<unknown>, leader: LeaderState<unknown>): void {
   if (leader.transfer === null || state.nowMs < leader.transfer.deadlineMs) return;
   leader.transfer = null;

@@ -12,11 +12,12 @@ export interface RaftTiming {
   readonly heartbeatMs: number;
   /** Shortest time without a leader until a follower campaigns; also the length of a lease. */
   readonly electionTimeoutMsMin: number;
-  /** Longest such time. */
+  /** Longest time without a leader until a follower campaigns. */
   readonly electionTimeoutMsMax: number;
   /**
-   * Shortest silence after which a follower suspects a leader whose messages have been regular, and
-   * starts a pre-vote. Without it, and with lease reads, the follower waits for the election timeout.
+   * Shortest silence after which a follower suspects that a leader with regular messages has died,
+   * and starts a pre-vote. If this is not given, or lease reads are on, the follower waits for the
+   * election timeout.
    */
   readonly suspicionMsMin?: number;
   /**
@@ -46,9 +47,9 @@ export interface FlowControlOptions {
 
 /** The options of a node. */
 export interface RaftOptions {
-  /** Its id. */
+  /** The id of the node. */
   readonly id: NodeId;
-  /** The id of its data directory; absent if directories are never lost. */
+  /** The id of the node's data directory; absent if directories are never lost. */
   readonly incarnation?: string;
   /** The configuration before the first entry, unless there is a snapshot. */
   readonly initialConfiguration: Configuration;
@@ -59,19 +60,28 @@ export interface RaftOptions {
    * commits it without a leader. A host that keeps no such record omits the option.
    */
   readonly lastApplied?: LogPosition | null;
-  /** Its timeouts. */
+  /** The heartbeat interval and the election timeouts. */
   readonly timing: RaftTiming;
-  /** Its flow control. */
+  /** The limits on appends in flight and uncommitted entries. */
   readonly windows: FlowControlOptions;
   /** Source of the random election timeouts. */
   readonly random: Random;
-  /** Whether a command takes far less than `suspicionMsMin` to apply. Default: each does. */
+  /**
+   * Returns whether a command takes far less than `suspicionMsMin` to apply. A follower does not
+   * suspect a leader that may be applying a slower one. By default, all commands count as quick.
+   */
   readonly isQuick?: (payload: Uint8Array) => boolean;
-  /** Whether every member reads {@linkcode Configuration.index}. Without it, no leader writes that. */
+  /**
+   * Returns whether every member can read {@linkcode Configuration.index}. A leader writes that
+   * field only then.
+   */
   readonly indexesConfigurations?: () => boolean;
-  /** Whether a learner that has caught up may become a voter. Without it, catching up is enough. */
+  /**
+   * Returns whether a learner that has caught up may become a voter. By default, catching up is
+   * enough.
+   */
   readonly mayPromote?: (learner: NodeId) => boolean;
-  /** The time of the start. */
+  /** The clock readings at the node's start. */
   readonly now: Instant;
 }
 
@@ -82,7 +92,7 @@ export const DEFAULT_TIMING: RaftTiming = {
   electionTimeoutMsMax: 2_000,
 };
 
-/** The default timeouts, and followers that suspect a silent leader sooner. */
+/** The default timeouts, with followers that suspect a silent leader after 500 ms. */
 export const ADAPTIVE_TIMING: RaftTiming = { ...DEFAULT_TIMING, suspicionMsMin: 500 };
 
 /** The default flow control, for a local network. */
@@ -93,7 +103,7 @@ export const DEFAULT_FLOW_CONTROL: FlowControlOptions = {
   uncommittedBytesMax: 64 * 1024 * 1024,
 };
 
-/** The same for a leader that defers messages when it is busy, as that of a server does. */
+/** The default flow control for a leader that defers messages when it is busy, as a server's does. */
 export const DEFERRING_FLOW_CONTROL: FlowControlOptions = {
   ...DEFAULT_FLOW_CONTROL,
   deferralMsMax: 4,

@@ -42,17 +42,17 @@ export interface Ready<Token> {
    */
   readonly sendAfterPersist: readonly Envelope<RaftMessage>[];
   /**
-   * The state machine applies these committed entries at once, in order. This node's disk may not
-   * have them yet: a quorum has.
+   * The state machine applies these committed entries at once, in order. They are durable on a
+   * quorum, but perhaps not yet on this node's own disk.
    */
   readonly committed: readonly Entry[];
   /** Whether more entries are committed. The host then drains again without waiting for input. */
   readonly hasMore: boolean;
-  /** The host answers these reads once the state machine has applied the index of each. */
+  /** Confirmed reads. The host serves each one once the state machine has applied its index. */
   readonly grants: readonly ReadState<Token>[];
   /** The host passes these reads to the new leader or fails them: this node no longer leads. */
   readonly abandoned: readonly Token[];
-  /** Storage does this work beside the batch, in order. */
+  /** Snapshot work for storage, to be done in order. It need not wait for `persist`. */
   readonly tasks: readonly SnapshotTask[];
 }
 
@@ -71,9 +71,9 @@ export class OutboxBuilder<Token> {
   }
 
   /**
-   * Drops waiting messages of terms before `term`. An acknowledgement among them may name entries
-   * that the leader of the new term replaces before they are durable. The old leader would count
-   * them.
+   * Drops the held messages of terms before `term`. One of them may acknowledge entries that the new
+   * leader replaces before they are durable, and the old leader would then count entries that this
+   * node never stored.
    */
   dropOlderThan(term: Term): void {
     this.#held = this.#held.filter(({ message }) => message.term >= term);
@@ -115,8 +115,9 @@ export class OutboxBuilder<Token> {
 }
 
 /**
- * Adds a message to those that wait, in place of an earlier one of its type to the same peer. The
- * newest covers all before it, and while a disk hangs, repeated requests must not fill the memory.
+ * Adds a message to those that wait for the disk, and replaces an earlier one of the same type to
+ * the same peer. The newest supersedes the others, and repeated requests must not fill the memory
+ * while a disk hangs.
  */
 function hold(waiting: Envelope<RaftMessage>[], envelope: Envelope<RaftMessage>): void {
   const { message, to } = envelope;
@@ -126,13 +127,16 @@ function hold(waiting: Envelope<RaftMessage>[], envelope: Envelope<RaftMessage>)
   else if (!isLess(message, earlier)) waiting[at] = envelope;
 }
 
-/** Whether a message acknowledges less than an earlier one, because it answers an old request. */
+/**
+ * Whether `message` acknowledges fewer entries than `earlier`, because it responds to a delayed
+ * request.
+ */
 function isLess(message: RaftMessage, earlier: RaftMessage): boolean {
   return message.type === "append_accepted" && earlier.type === "append_accepted" &&
     message.matchIndex < earlier.matchIndex;
 }
 
-/** The durable state on which messages depend. */
+/** How much of the node's state is durable, which decides the messages that may be sent. */
 export interface DurableMark {
   readonly term: Term;
   /** Whether the present vote is durable. */
@@ -143,7 +147,7 @@ export interface DurableMark {
 /** Whether the message grants or acknowledges something that must be durable first. */
 function needsDisk(message: RaftMessage): boolean {
   switch (message.type) {
-    case "vote_request": // it shows the sender's vote for itself
+    case "vote_request": // It implies the sender's vote for itself.
     case "vote_response":
     case "append_accepted":
       return true;
@@ -163,7 +167,7 @@ function needsDisk(message: RaftMessage): boolean {
   }
 }
 
-/** Whether the term of a message is durable here. */
+/** Whether the term of a message is durable on this node's disk. */
 function isTermDurable(message: RaftMessage, durable: DurableMark): boolean {
   // No node has entered the term of a pre-vote.
   if (message.type === "pre_vote_request") return true;

@@ -6,7 +6,7 @@ import type { SnapshotMeta } from "./snapshot/snapshot.ts";
 
 /** Term and vote (§5.2). They are one record, so that a crash loses both or neither. */
 export interface HardState {
-  /** The term. */
+  /** The node's current term. */
   readonly term: Term;
   /** The candidate that this node voted for in `term`, or null. */
   readonly votedFor: NodeId | null;
@@ -20,7 +20,7 @@ export interface PersistBatch {
   readonly hardState: HardState | null;
   /** Contiguous entries. They replace all stored entries from the index of the first one on. */
   readonly entries: readonly Entry[];
-  /** Copies of corrupt entries. Each replaces one entry; those after it stay. */
+  /** Intact copies of corrupt entries. Each replaces only the entry at its own index. */
   readonly repairs: readonly Entry[];
 }
 
@@ -40,8 +40,8 @@ export interface DurableState {
 }
 
 /**
- * Whether the state before the log is lost, because no snapshot is intact. The node can still vote,
- * but needs a snapshot from another node before it applies entries.
+ * Whether the log begins after compacted entries, but no snapshot of them is intact. The node can
+ * still vote, but needs a snapshot from another node before it can apply entries.
  */
 export function isStateLost({ snapshot, base }: DurableState): boolean {
   return snapshot === null && base.index > 0;

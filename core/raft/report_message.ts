@@ -1,6 +1,6 @@
 // The messages in which members tell each other what differs between their machines.
 
-/** A request for a report, or a part of the response. */
+/** A request for a member's report, or one of the messages that make up the response. */
 export type ReportMessage =
   | ReportRequest
   | ReportResponse
@@ -8,9 +8,9 @@ export type ReportMessage =
   | HostReport
   | MachineReport;
 
-/** The properties of a member that the log cannot know. */
+/** Facts about a member that are not in the log, because they differ between machines. */
 export interface MemberReport {
-  /** The newest version of the state that the member agrees to. */
+  /** The newest cluster version that the member supports and is allowed to use. */
   readonly stateVersion: number;
   /** The system clock of the member, in milliseconds since 1970. */
   readonly timeMs: number;
@@ -26,7 +26,7 @@ export interface ReportRequest {
   readonly requestId: number;
 }
 
-/** Answers a {@linkcode ReportRequest}. */
+/** The response to a {@linkcode ReportRequest}. */
 export interface ReportResponse extends MemberReport {
   /** The type of the message. */
   readonly type: "report_response";
@@ -44,21 +44,25 @@ export interface BackupState {
   readonly failure: string | null;
 }
 
-/** Follows the {@linkcode ReportResponse} of a member that writes backups. */
+/** The state of a member's scheduled backups. It is sent after the {@linkcode ReportResponse}. */
 export interface BackupReport extends BackupState {
   /** The type of the message. */
   readonly type: "backup_report";
 }
 
-/** Follows a {@linkcode ReportResponse} with the state of the member's machine. */
+/**
+ * The state of the machine on which a member runs. It is sent after the {@linkcode ReportResponse}.
+ */
 export interface HostReport {
   /** The type of the message. */
   readonly type: "host_report";
-  /** A description for operators, on which no replica acts. */
+  /** A description of the host for operators. No replica acts on it. */
   readonly host: string;
 }
 
-/** Follows the {@linkcode ReportResponse} of a member that runs the state machine of a program. */
+/**
+ * The version of a member's custom state machine. It is sent after the {@linkcode ReportResponse}.
+ */
 export interface MachineReport {
   /** The type of the message. */
   readonly type: "machine_report";

@@ -6,8 +6,14 @@ import type { RaftMessage } from "./message.ts";
 import { becomeFollower } from "./roles.ts";
 import type { NodeState } from "./state.ts";
 
-/** Adopts the later term of a message, unless its sender has not entered it; returns whether
- * the node handles the message. */
+/**
+ * Handles a message with a later term than the node's own: adopts the term and becomes a follower
+ * (§5.1). There are two exceptions. A pre-vote request or grant names a term that nobody has entered
+ * yet. And a vote request is ignored while this node still has a leader, unless that leader has
+ * asked for the election.
+ *
+ * @returns Whether the node should go on to handle the message.
+ */
 export function enterTerm<Token>(
   state: NodeState<Token>,
   from: NodeId,
@@ -34,7 +40,10 @@ export function enterTerm<Token>(
   return true;
 }
 
-/** Answers a request of an earlier term with the current one, so that its sender adopts that. */
+/**
+ * Rejects a request of an earlier term. The response carries the current term, which its sender then
+ * adopts.
+ */
 export function rejectStaleTerm<Token>(
   state: NodeState<Token>,
   from: NodeId,

@@ -13,15 +13,21 @@ import { indexAfter, type LogIndex, type Term } from "../ids.ts";
 /** The number of entries in a block. */
 const BLOCK_ENTRIES = 256;
 
-/** The largest payload that is copied into a block. A block is built in one step, which must be short. */
+/**
+ * The largest payload that is copied into a block. A block is built in one step, which must be
+ * short.
+ */
 const PACKED_BYTES_MAX = 4_096;
 
-/** The number of entries that stay objects: those that are being sent, written or applied. */
+/**
+ * The number of newest entries that are kept as objects, since they are being sent, written or
+ * applied.
+ */
 const RECENT_ENTRIES = 1_024;
 
 const NO_SENDER = -1;
 
-/** Entries in columns. */
+/** `BLOCK_ENTRIES` older entries, stored compactly as one array for each field. */
 interface Block {
   readonly first: LogIndex;
   readonly terms: readonly Term[];
@@ -30,10 +36,10 @@ interface Block {
   /** The ids of the proposals. The sender of an entry without one is `NO_SENDER`. */
   readonly senders: readonly number[];
   readonly requestIds: readonly number[];
-  /** The end of each payload in `packed`. */
+  /** The offset in `packed` at which each payload ends. */
   readonly ends: readonly number[];
   readonly packed: Uint8Array;
-  /** The payloads that are too large to pack, by their place. */
+  /** The payloads that are too large to pack, by their position in the block. */
   readonly large: ReadonlyMap<number, Uint8Array>;
 }
 
@@ -82,12 +88,15 @@ export class EntryList {
     return Array.from({ length: count }, (_, at) => this.at(start + at) as StoredEntry);
   }
 
-  /** @param use That of all entries that are appended together. */
+  /**
+   * @param use The result of {@linkcode bufferUseOf} for all entries that are being appended
+   *   together.
+   */
   push(entry: StoredEntry, use?: BufferUse): void {
     this.#recent.push(isCorrupt(entry) ? entry : trimmed(entry, use));
     if (this.#recent.length < RECENT_ENTRIES + BLOCK_ENTRIES) return;
     const oldest = this.#recent.slice(0, BLOCK_ENTRIES);
-    // A corrupt entry is to be replaced by a copy.
+    // A corrupt entry must stay an object, so that `restore` can replace it.
     if (oldest.some(isCorrupt)) return;
     this.#blocks.push(blockOf(oldest as Entry[]));
     this.#recent.splice(0, BLOCK_ENTRIES);
@@ -153,10 +162,13 @@ function isLarge(payload: Uint8Array): boolean {
   return payload.length > PACKED_BYTES_MAX;
 }
 
-/** The size of the large payloads in each buffer. */
+/** For each buffer, the total bytes of the large payloads that are views of it. */
 export type BufferUse = ReadonlyMap<ArrayBufferLike, number>;
 
-/** Returns how much of their message or segment some entries need; undefined if none is large. */
+/**
+ * Returns how many bytes of each underlying buffer, a message or a segment, these entries use for
+ * large payloads; undefined if none is large.
+ */
 export function bufferUseOf(entries: Iterable<StoredEntry>): BufferUse | undefined {
   let use: Map<ArrayBufferLike, number> | undefined;
   for (const entry of entries) {
@@ -167,7 +179,10 @@ export function bufferUseOf(entries: Iterable<StoredEntry>): BufferUse | undefin
   return use;
 }
 
-/** Copies a large payload that would keep a much larger buffer alive than it and its batch need. */
+/**
+ * Copies a large payload if its buffer is much larger than the payloads that use it, so that the
+ * buffer can be freed.
+ */
 function trimmed(entry: Entry, use?: BufferUse): Entry {
   const { payload } = entry;
   if (!isLarge(payload)) return entry;
@@ -198,13 +213,13 @@ function blockOf(entries: readonly Entry[]): Block {
   };
 }
 
-/** Returns the place of a payload. */
+/** Returns the offset and length of an entry's payload in `packed`. */
 function rangeIn({ ends }: Block, at: number): { readonly start: number; readonly length: number } {
   const start = at === 0 ? 0 : ends[at - 1]!;
   return { start, length: ends[at]! - start };
 }
 
-/** Returns an entry whose payload is a view. */
+/** Rebuilds an entry of a block. Its payload shares the block's memory. */
 function entryIn(block: Block, at: number): Entry {
   const { start, length } = rangeIn(block, at);
   const index = indexAfter(block.first, at);

@@ -7,8 +7,8 @@ import { type BufferUse, bufferUseOf, EntryList } from "./entry_list.ts";
 import { indexAfter, indexBefore, type LogIndex, type LogPosition, type Term } from "../ids.ts";
 
 /**
- * The entries after {@linkcode RaftLog.base}, contiguous and with terms that never decrease. Of
- * corrupt entries only index and term are known. They are enough to compare logs and to vote, but
+ * The entries after {@linkcode RaftLog.base}, contiguous and with terms that never decrease. Of a
+ * corrupt entry only the index and term are known. That is enough to compare logs and to vote, but
  * no entry from the first corrupt one on may be committed or sent.
  */
 export class RaftLog {
@@ -17,12 +17,12 @@ export class RaftLog {
   /** Indexes of corrupt entries, in order; usually none. */
   #corrupt: LogIndex[] = [];
 
-  /** @param entries Contiguous, from right after `base`. They are iterated twice. */
+  /** @param entries The contiguous entries right after `base`. They are iterated twice. */
   constructor(base: LogPosition, entries: Iterable<StoredEntry>) {
     this.#base = base;
     const use = bufferUseOf(entries);
     for (const entry of entries) this.append(entry, use);
-    // These are views of whole segments, and a quiet node may not replace them for a long time.
+    // Recovered payloads are views of whole segments, which a quiet node would keep in memory.
     this.#entries.copySmallPayloads();
   }
 
@@ -50,7 +50,7 @@ export class RaftLog {
     return true;
   }
 
-  /** The position before the first entry: that of the last compacted one. */
+  /** The position just before the first entry, which is that of the last compacted entry. */
   get base(): LogPosition {
     return this.#base;
   }
@@ -88,7 +88,11 @@ export class RaftLog {
     return entry;
   }
 
-  /** @param use That of all entries that are appended together. */
+  /**
+   * Appends the entry that follows the last one.
+   *
+   * @param use The result of `bufferUseOf` for all entries that are being appended together.
+   */
   append(entry: StoredEntry, use?: BufferUse): void {
     const last = this.last;
     invariant(entry.index === last.index + 1, "the log has no gap", () => ({ last, entry }));
@@ -130,7 +134,10 @@ export class RaftLog {
     );
   }
 
-  /** Yields the intact entries after `after`. An array of them takes several times the log's memory. */
+  /**
+   * Yields the intact entries after `after`, one at a time: an array of them would take several
+   * times the log's memory.
+   */
   *intactEntriesAfter(after: LogIndex): Generator<Entry> {
     for (let at = Math.max(0, after - this.#base.index); at < this.#entries.length; at++) {
       const entry = this.#entries.at(at)!;

@@ -1,5 +1,5 @@
-// The record of recent terms, which outlives their entries. Each snapshot continues the record of the
-// one before it.
+// The list of recent terms that a snapshot records, so that logs can still be compared after their
+// entries are compacted. Each snapshot continues the list of the one before it.
 
 import type { CommittedPoint } from "../../identity/history.ts";
 import { indexAfter, type LogIndex, type LogPosition, POSITION_ZERO, type Term } from "../ids.ts";
@@ -11,8 +11,8 @@ import type { NodeState } from "../state.ts";
 export const RECORDED_TERMS_MAX = 128;
 
 /**
- * Returns the position of a committed entry and the history up to it. Returns null if the log does not
- * lead from the newest snapshot to that entry.
+ * Returns the position of a committed entry, and the recent terms up to it. Returns null unless the
+ * log continues the newest snapshot intact up to that entry.
  */
 export function committedPointAt(
   { snapshot, log }: Pick<NodeState<unknown>, "snapshot" | "log">,
@@ -27,7 +27,10 @@ export function committedPointAt(
   return { last, history: { sinceMs, terms: terms.slice(-RECORDED_TERMS_MAX) } };
 }
 
-/** Returns the term of an entry by the log, or else by the record of the snapshot. Null if neither has it. */
+/**
+ * Returns the term at `index` from the log, or else from the terms that the snapshot records; null
+ * if neither has it.
+ */
 export function knownTermAt({ log, snapshot }: NodeState<unknown>, index: LogIndex): Term | null {
   const logged = log.termAt(index);
   if (logged !== null || snapshot === null || index > snapshot.last.index) return logged;

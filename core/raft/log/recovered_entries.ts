@@ -13,7 +13,10 @@ export interface EntrySource {
   get(position: number): StoredEntry | undefined;
 }
 
-/** Kept beside the states, since programs compare and copy those as plain data. Null once released. */
+/**
+ * The source of each state's entries; null once it is released. It is no field of the state, since
+ * programs compare and copy states as plain data.
+ */
 const SOURCES = new WeakMap<DurableState, EntrySource | null>();
 
 /** Returns a state whose `entries` are read from `source` on first use. */
@@ -33,8 +36,9 @@ export function withLazyEntries(
 }
 
 /**
- * Frees the log behind a state, whatever still refers to the state. The closures of a function share
- * their variables, so any of them can keep it unnoticed. Its entries must not be read afterwards.
+ * Frees the memory of a recovered log, even if something still refers to the state. A closure can do
+ * so unnoticed, since all closures of a function share its variables. The entries must not be read
+ * afterwards.
  */
 export function releaseEntries(state: DurableState): void {
   SOURCES.set(state, null);

@@ -11,13 +11,16 @@ import { intactIndexOf, type NodeState, restoreCommit } from "../state.ts";
 /** Most entries in one request. */
 const POSITIONS_MAX = 1_024;
 
-/** The corrupt part of a node's log, and the entries that it can supply to others. */
+/**
+ * Lists and replaces the corrupt entries of a node's log, and supplies intact entries to other
+ * nodes.
+ */
 export interface LogRepair {
   /** Whether the log and the state before it are intact. */
   readonly isWhole: boolean;
-  /** Whether the state before the log is lost, which only a snapshot can repair. */
+  /** Whether the snapshot that the log continues is lost, which only another snapshot can repair. */
   readonly isStateLost: boolean;
-  /** The corrupt entries, as many as one request can name. */
+  /** The positions of the corrupt entries, at most as many as one request can name. */
   readonly lost: readonly LogPosition[];
   /** Returns those of the named entries that are intact here, as many as fit in one message. */
   supply(positions: readonly LogPosition[]): readonly Entry[];
@@ -25,7 +28,10 @@ export interface LogRepair {
   restore(entries: readonly Entry[]): boolean;
   /** Returns the newest snapshot if a peer needs entries that are compacted here, else null. */
   snapshotFor(positions: readonly LogPosition[]): SnapshotMeta | null;
-  /** Whether a peer's snapshot repairs this log without dropping entries that it acknowledged. */
+  /**
+   * Whether this node should install a peer's snapshot: it has no leader, and the snapshot replaces
+   * corrupt data without dropping entries that the node has acknowledged.
+   */
   isHelpedBy(meta: SnapshotMeta): boolean;
 }
 

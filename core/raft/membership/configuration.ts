@@ -9,8 +9,9 @@ export interface Member {
   /** Its base URL for peers and clients, without a trailing slash. */
   readonly url: string;
   /**
-   * The id of its data directory, from the first connection on. A node with the same id and another
-   * directory is refused: it does not know this member's votes and acknowledgements.
+   * The id of its data directory, recorded after its first connection. A node with the same member
+   * id but another directory is refused, because it does not know this member's votes and
+   * acknowledgements.
    */
   readonly incarnation?: string;
 }
@@ -28,15 +29,15 @@ export interface Configuration {
   /** Learners that become voters once caught up, in order of their ids (etcd's `LearnersNext`). */
   readonly candidates: readonly PendingVoter[];
   /**
-   * The index of the entry with this configuration, so that a snapshot keeps it. Absent until every
-   * member reads it, and in a configuration without an entry.
+   * The index of the log entry that holds this configuration, stored here so that a snapshot keeps
+   * it. It is absent until every member can read the field, and in the initial configuration.
    */
   readonly index?: LogIndex;
 }
 
 /** A learner that becomes a voter once it has caught up. */
 export interface PendingVoter {
-  /** The learner. */
+  /** The id of the learner. */
   readonly id: NodeId;
   /** The voter that is removed in the same change, or null. */
   readonly replaces: NodeId | null;
@@ -60,8 +61,8 @@ export function isJoint(configuration: Configuration): boolean {
 }
 
 /**
- * Whether `id` is only a new voter of a joint configuration. The cluster still needs a majority of the
- * old voters, so it cannot spare a member in return yet.
+ * Whether `id` is among the new voters of a joint configuration, but not the old ones. The cluster
+ * still needs a majority of the old voters, so this node does not make up for a stopped member yet.
  */
 export function isIncomingVoter(configuration: Configuration, id: NodeId): boolean {
   const { voters, votersOutgoing } = configuration;

@@ -8,7 +8,10 @@ import type { SnapshotPoint } from "../snapshot/snapshot.ts";
 
 /** A configuration and the index of its entry. */
 export interface PlacedConfiguration {
-  /** The entry's index; that of the snapshot if the snapshot does not record it; 0 without either. */
+  /**
+   * The index of the entry. It is the snapshot's index if the configuration comes from a snapshot
+   * that does not record it, and 0 for the initial configuration.
+   */
   readonly index: LogIndex;
   readonly configuration: Configuration;
 }
@@ -27,12 +30,12 @@ export class ConfigurationHistory {
     this.#placed = [first];
   }
 
-  /** The configuration that applies. */
+  /** The configuration in force: the last one in the log. */
   get latest(): PlacedConfiguration {
     return this.#placed.at(-1) as PlacedConfiguration;
   }
 
-  /** Returns the configuration that applied after the entry at `index`. */
+  /** Returns the configuration that was in force once the entry at `index` had been appended. */
   at(index: LogIndex): Configuration {
     const found = this.#placed.findLast((placed) => placed.index <= index);
     invariant(found !== undefined, "the configuration at an applied index is known", () => index);

@@ -1,10 +1,10 @@
-// The names of members. A member that lost its directory returns as its own successor, under an id
+// The names of members. A member that has lost its directory rejoins as a new node, under an id
 // that was never used: its name, a dot and eight random hex digits.
 
 import type { Random } from "../../random.ts";
 import type { NodeId } from "../ids.ts";
 
-/** Most characters of a name: an id has at most 64. */
+/** The most characters of a member's name. With its suffix of nine, it must fit the 64 of an id. */
 export const NAME_LENGTH_MAX = 55;
 
 const SUFFIX = /\.[\da-f]{8}$/;
@@ -14,12 +14,15 @@ export function nameOf(id: string): string {
   return id.replace(SUFFIX, "");
 }
 
-/** Whether `name` is this id, or the name in it. */
+/** Whether `name` equals `id`, with or without the id's random suffix. */
 export function hasName(id: string, name: string): boolean {
   return id === name || nameOf(id) === name;
 }
 
-/** Returns the only member with a name, or else the one with that id. */
+/**
+ * Returns the member with this name. If several have it, returns the one whose whole id equals
+ * `name`.
+ */
 export function memberNamed<Named extends { readonly id: string }>(
   name: string,
   members: readonly Named[],
@@ -28,7 +31,7 @@ export function memberNamed<Named extends { readonly id: string }>(
   return named.length === 1 ? named[0] : named.find(({ id }) => id === name);
 }
 
-/** Returns a new id with this name. */
+/** Returns a new id for a member that rejoins under this name, such as `n2.5f3a9c1d`. */
 export function successorId(name: string, random: Random): NodeId {
   return `${name}.${Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0")}` as NodeId;
 }

@@ -10,7 +10,7 @@ import type { NodeId } from "../ids.ts";
 export interface NewMember extends Member {
   /** Whether it becomes a voter once it has caught up. */
   readonly votes: boolean;
-  /** The voter that it then replaces, or null. */
+  /** The voter that is removed when this node becomes a voter, or null. */
   readonly replaces: NodeId | null;
 }
 
@@ -27,12 +27,15 @@ export interface MembershipChange {
 }
 
 /**
- * The reason why the leader refuses a change, without any effect.
- * - `change_in_progress`: another change has not ended, or the leader is too new to know.
+ * The reason why the leader refuses a change. A refused change has no effect.
+ * - `change_in_progress`: another change has not ended, or the leader has not committed in its term
+ *   yet.
  * - `configuration_changed`: the members have changed since the index that the caller names.
- * - `already_member`: a member has the id or the URL, or a successor's predecessor still answers.
- * - `not_caught_up`: a learner to promote lacks too many entries, or the memory for the state.
- * - `voters_unreachable`: no majority of the new voters answers. The change could start but not
+ * - `already_member`: a member already has the id or the URL, or the member that a healing node
+ *   would replace still responds.
+ * - `not_caught_up`: a learner to promote lacks too many entries, or has too little memory for the
+ *   store.
+ * - `voters_unreachable`: no majority of the new voters responds. The change could start but not
  *   end, and would block writes meanwhile.
  */
 export type MembershipRefusal =
@@ -96,8 +99,8 @@ export function promotionOf({ id, replaces }: PendingVoter): MembershipChange {
 }
 
 /**
- * Returns the moves that exchange two URLs: the members at each get the other one. A member takes
- * another's URL in this way, so that each URL still names one machine.
+ * Returns the moves that swap two URLs: the members at each URL get the other one. This lets a
+ * member take another's URL while each URL still names one machine.
  */
 export function exchangeUrls(
   members: readonly Member[],
@@ -151,8 +154,9 @@ function refusalOf(
 }
 
 /**
- * Whether two members would have one URL. Only a node that replaces a voter may have its URL: a
- * machine that lost its disk returns as a new node. The two may move together.
+ * Whether the change would give two members the same URL. The only exception is a node that replaces
+ * a voter, as when a machine that lost its disk returns as a new node. Such a pair may also move
+ * together.
  */
 function isUrlTaken({ members }: Configuration, { add, remove, move }: MembershipChange): boolean {
   const moved = new Map(move.map(({ id, url }) => [id, url]));
@@ -180,7 +184,7 @@ function sorted(ids: readonly NodeId[]): NodeId[] {
   return [...new Set(ids)].sort();
 }
 
-/** Checks what holds for every configuration. */
+/** Asserts the invariants of a configuration, and returns it. */
 function checked(configuration: Configuration): Configuration {
   const { members, voters, votersOutgoing, learners, candidates } = configuration;
   const ids = new Set(members.map((member) => member.id));

@@ -28,14 +28,25 @@ export type ChangeResult =
     readonly reason: MembershipRefusal | "not_leader" | "handing_over";
   };
 
-/** Most bytes of overdue entries that it may lack: a second at 1 Mbit/s. */
+/**
+ * The most bytes of overdue entries that a learner may lack and still be promoted: one second at 1
+ * Mbit/s.
+ */
 const CAUGHT_UP_BYTES = 128 * 1024;
 
 /**
- * Proposes a change of the membership.
+ * Proposes a change of the membership. The voters cannot switch in one step, since nodes learn of a
+ * new configuration at different times. For a change from {n1, n2, n3} to {n1, …, n5}:
  *
- * @param options `expectedIndex` is the index of the configuration that the caller has seen, or
- *   null if any will do.
+ * 1. n3 has the new configuration, and wins an election with n4 and n5, three of five.
+ * 2. n1 still has the old one, and wins the same term with n2, two of three.
+ *
+ * So the leader first appends a joint configuration, under which every election and commit needs a
+ * majority of both sets (§6). Once that is committed, no node can win under the old one alone, and
+ * {@linkcode advanceChange} appends the final configuration.
+ *
+ * @param options `expectedIndex` is the index of the configuration that the caller has seen, or null
+ *   to accept any.
  */
 export function proposeChange<Token>(
   state: NodeState<Token>,
@@ -65,13 +76,17 @@ export function proposeChange<Token>(
   if (isJoint(next) && !canDecide(state, role, next)) {
     return { kind: "refused", reason: "voters_unreachable" };
   }
-  // A voter must be known by its directory: without that it could vote twice in one term.
+  // Record each voter's data directory. A node that returned with another one could vote twice in a term.
   const withIds = withIncarnations(next, state.incarnations) ?? next;
   const content = { configuration: withIds, proposal: options.proposal };
   return { kind: "appended", position: appendConfiguration(state, role, content) };
 }
 
-/** Proposes the next step of a change once the last one is committed. */
+/**
+ * Takes the next step of a membership change once the latest configuration is committed: leaves a
+ * joint configuration, steps down if this node was removed, records new incarnations, or promotes a
+ * learner.
+ */
 export function advanceChange<Token>(state: NodeState<Token>): void {
   const { role } = state;
   if (role.kind !== "leader") return;
@@ -93,7 +108,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
     return;
   }
   if (role.isIndexDisputed || lacksIndex(state)) {
-    // All members know the index of an entry that they have in their logs.
+    // Append the same configuration again, so that all members agree on its index.
     appendConfiguration(state, role, { configuration });
     return;
   }
@@ -121,14 +136,18 @@ function appendConfiguration<Token>(
   return { index, term };
 }
 
-/** Whether the latest configuration does not record its index, although every member would read it. */
+/**
+ * Whether the latest configuration lacks its `index` field, although every member can read that
+ * field by now.
+ */
 function lacksIndex(state: NodeState<unknown>): boolean {
   return state.configuration.index === undefined && state.indexesConfigurations?.() === true;
 }
 
 /**
- * Whether some member may know the latest configuration by this index. A node that has a configuration
- * without an index from a snapshot takes the snapshot's index for it.
+ * Whether another member may report `expectedIndex` as the index of the latest configuration. If a
+ * configuration does not record its index, a node that got it from a snapshot uses the snapshot's
+ * index.
  */
 function mayMeanLatest(state: NodeState<unknown>, expectedIndex: number): boolean {
   const { index, configuration } = state.configurations.latest;
@@ -136,7 +155,9 @@ function mayMeanLatest(state: NodeState<unknown>, expectedIndex: number): boolea
   return expectedIndex > index || index <= snapshotIndexOf(state);
 }
 
-/** Whether a node that says it has lost its directory would displace a member that still answers. */
+/**
+ * Whether a node that claims to have lost its directory would replace a member that still responds.
+ */
 function succeedsLivingMember(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
@@ -148,13 +169,13 @@ function succeedsLivingMember(
   );
 }
 
-/** Whether a member is the leader, or has answered it recently. */
+/** Whether a member is the leader itself, or has responded to it recently. */
 function answers(state: NodeState<unknown>, leader: LeaderState<unknown>, id: NodeId): boolean {
   const progress = leader.progress.get(id);
   return id === state.id || (progress !== undefined && isRecentlyActive(state, progress));
 }
 
-/** Whether a majority of the new voters has answered recently. */
+/** Whether a majority of the new voters has responded recently. */
 function canDecide(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
@@ -184,8 +205,9 @@ function hasCaughtUp(
 }
 
 /**
- * Returns the size of the entries that a learner lacks although they are older than the configuration,
- * the term or an election timeout. Later ones may be on their way even on a fast link.
+ * Returns the bytes of the entries that a learner should have by now, but lacks: those from before
+ * the latest configuration or this term, and those older than an election timeout. Newer entries may
+ * still be in flight even on a fast link.
  */
 function overdueBytesOf(
   state: NodeState<unknown>,
@@ -201,7 +223,10 @@ function overdueBytesOf(
     .reduce((sum, entry) => sum + entrySizeBytes(entry), 0);
 }
 
-/** Sends removed members the commit index of their removal, and then nothing more. */
+/**
+ * Sends each removed member a last heartbeat, so that it can learn that its removal is committed,
+ * and drops its progress.
+ */
 function forgetRemoved(state: NodeState<unknown>, leader: LeaderState<unknown>): void {
   for (const [id, progress] of leader.progress) {
     if (state.configuration.members.some((member) => member.id === id)) continue;

@@ -1,6 +1,6 @@
-// Leader leases, which are off by default. A voter that answers a heartbeat votes for no other node
-// for an election timeout. A leader with a quorum of such responses serves reads without asking
-// again. Rules Q-7 to Q-11 list the exceptions.
+// Leader leases, which are off by default. A voter that responds to a heartbeat promises not to vote for
+// another node for an election timeout. A leader with a quorum of such promises serves reads without
+// asking again. Rules Q-7 to Q-11 list the exceptions.
 //
 // Check-quorum alone is no lease. The leader's timer starts when responses arrive, but the voters'
 // timers start earlier, and a voter that restarts or changes its term forgets its leader. So each
@@ -36,7 +36,7 @@ export function newLease(now: { readonly nowMs: number; readonly systemMs: numbe
 }
 
 /**
- * Grants the leader a lease: this node votes for no other until it ends.
+ * Promises the leader that this node will not vote for another node until the lease ends.
  *
  * @returns The length of the lease in milliseconds; 0 if leases are off.
  */
@@ -48,21 +48,28 @@ export function grantLease(state: NodeState<unknown>): number {
 }
 
 /**
- * Whether this node has granted a lease that has not ended. A lease outlasts its term, a broken
- * connection and, since a node that starts waits for its end, a restart.
+ * Whether this node has promised a lease that has not ended. The promise holds in later terms and
+ * after a broken connection. It also holds across a restart, because a starting node waits for the
+ * length of a lease before it votes.
  */
 export function isVoteLeased(state: NodeState<unknown>): boolean {
   return state.nowMs < state.leaseUntilMs;
 }
 
-/** Returns the time since the leadership started, rounded down to milliseconds, for a heartbeat. */
+/**
+ * Returns the `sentAtMs` of a heartbeat: the whole milliseconds since this node became leader, or 0
+ * if neither leases nor deferral need the time.
+ */
 export function sendingTimeOf(state: NodeState<unknown>, lease: LeaseState): number {
   const isTimed = state.timing.leaseDriftMs !== undefined ||
     state.windows.deferralMsMax !== undefined;
   return isTimed ? Math.floor(state.nowMs - lease.beganMs) : 0;
 }
 
-/** Renews a voter's lease from its response to a heartbeat. It starts when the heartbeat was sent. */
+/**
+ * Extends the lease that a follower has promised in a heartbeat response. The leader counts it from
+ * the time at which it sent the heartbeat.
+ */
 export function renewLease(
   state: NodeState<unknown>,
   heartbeat: {
@@ -109,7 +116,7 @@ export function holdsLease<Token>(state: NodeState<Token>, leader: LeaderState<T
   // The target of a leadership transfer is elected in spite of leases, and may receive the request
   // long after the transfer has ended.
   if (lease.isRevoked || transfer !== null) return false;
-  // The voters without this leader could elect another.
+  // A leader that is being removed: the remaining voters could elect another.
   if (!state.configuration.voters.includes(state.id)) return false;
   const untilMs = quorumValue(
     state.configuration,

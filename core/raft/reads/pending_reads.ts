@@ -5,7 +5,7 @@ import type { ReadIndex } from "../message.ts";
 
 /** A read that is safe once the state machine has applied `index`. */
 export interface ReadState<Token> extends ReadIndex {
-  /** The host's name for the read. */
+  /** The value by which the caller of `RaftNode.read` recognizes the read. */
   readonly token: Token;
 }
 
@@ -15,7 +15,10 @@ interface Round<Token> {
   readonly tokens: readonly Token[];
 }
 
-/** The reads of one leadership. All that wait share the next round of heartbeats. */
+/**
+ * The unconfirmed reads of a leader in one term. All waiting reads share the next round of
+ * heartbeats.
+ */
 export class PendingReads<Token> {
   #waiting: Token[] = [];
   #current: Round<Token> | null = null;
@@ -31,17 +34,23 @@ export class PendingReads<Token> {
     return this.#waiting.length > 0;
   }
 
-  /** Whether a round is unconfirmed. */
+  /** Whether a round has started and a quorum has not acknowledged it yet. */
   get isOpen(): boolean {
     return this.#current !== null;
   }
 
-  /** Adds a read to the next round: responses to the current one may be older than the read. */
+  /**
+   * Adds a read to the next round. It cannot join the current one, whose responses may have been
+   * sent before the read arrived.
+   */
   add(token: Token): void {
     this.#waiting.push(token);
   }
 
-  /** Starts a round for all waiting reads, which are safe at the commit index, `index`. */
+  /**
+   * Starts a round for all waiting reads. `index` is the current commit index, which they must wait
+   * for.
+   */
   startRound(index: LogIndex): void {
     this.#current = { round: ++this.#last as ReadRound, index, tokens: this.#waiting };
     this.#waiting = [];

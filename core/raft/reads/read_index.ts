@@ -9,15 +9,23 @@ import { holdsLease } from "./leader_lease.ts";
 
 /** Options of a linearizable read. */
 export interface ReadOptions {
-  /** Whether a lease is enough to confirm the leader. */
+  /** Whether the leader may rely on its lease, instead of asking a quorum. */
   readonly lease: boolean;
   /** The follower that serves the read, if this node does not. */
   readonly from?: NodeId;
 }
 
 /**
- * Starts a linearizable read (ReadIndex, thesis §6.4). A read that accepts the leader's lease
- * becomes safe at once if the leader holds one; any other waits for {@linkcode confirmReads}.
+ * Starts a linearizable read (ReadIndex, thesis §6.4). A leader cannot simply read its own state:
+ *
+ * 1. n1 leads term 3, and is cut off from n2 and n3 without noticing yet.
+ * 2. n2 wins term 4, commits x=2, and acknowledges that write.
+ * 3. A client then reads x at n1, which would return the old value.
+ *
+ * So the leader notes its commit index, and sends a round of heartbeats. If a quorum responds, no
+ * later leader existed when the read arrived, and the read is safe once the noted index is applied.
+ * In step 3, n1 gets no such quorum. {@linkcode confirmReads} runs the rounds. A read that accepts a
+ * lease skips them while the leader holds one.
  */
 export function readIndex<Token>(
   state: NodeState<Token>,
@@ -34,8 +42,9 @@ export function readIndex<Token>(
 }
 
 /**
- * Confirms the reads whose heartbeats a quorum has answered: this node still led after they
- * arrived. Starts a round of heartbeats for the reads that wait.
+ * Releases the reads whose round of heartbeats a quorum has acknowledged, and starts the next round
+ * if more reads are waiting. A new leader starts none before its first commit, because until then
+ * its commit index may be too low.
  */
 export function confirmReads<Token>(state: NodeState<Token>): void {
   const { role } = state;
@@ -56,8 +65,9 @@ export function confirmReads<Token>(state: NodeState<Token>): void {
 }
 
 /**
- * Asks for the confirmation of a new round of reads. If it closely follows the last one, the leader
- * asks only the followers that have answered that: they are the fastest quorum.
+ * Sends the heartbeats of a new round of reads. If the round closely follows the last one, the
+ * leader at first asks only the followers that have acknowledged that one, since they are the
+ * fastest quorum.
  */
 function announceRound<Token>(state: NodeState<Token>, leader: LeaderState<Token>): void {
   const isBusy = isRoundDeferred(state, leader);

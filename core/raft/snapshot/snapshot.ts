@@ -5,13 +5,19 @@ import type { LogPosition } from "../ids.ts";
 
 /** The first entry of a term. */
 export interface TermStart extends LogPosition {
-  /** The time that the leader gave it, in milliseconds since 1970. */
+  /** The timestamp of that entry, in milliseconds since 1970. */
   readonly timeMs: number;
 }
 
-/** The record that a snapshot keeps of the entries that it replaces. */
+/**
+ * What a snapshot records about the entries that it replaces, so that two logs can still be
+ * compared.
+ */
 export interface LogHistory {
-  /** The time of the first recorded entry. That is the store's first, unless the store was upgraded. */
+  /**
+   * The timestamp of the first entry that was recorded: the store's first entry, or the first after
+   * an upgrade.
+   */
   readonly sinceMs: number;
   /** The most recent terms that have entries, in order and without a gap. */
   readonly terms: readonly TermStart[];
@@ -23,7 +29,7 @@ export interface SnapshotPoint {
   readonly last: LogPosition;
   /** The configuration that applied after that entry. */
   readonly configuration: Configuration;
-  /** The record of the log up to that entry, from cluster version 9 on. */
+  /** The recent terms of the log up to that entry, from cluster version 9 on. */
   readonly history?: LogHistory;
 }
 
@@ -39,8 +45,8 @@ export interface SnapshotMeta extends SnapshotPoint {
 export interface SnapshotChunk {
   /** The snapshot it belongs to. */
   readonly meta: SnapshotMeta;
-  /** Its offset in the state. */
+  /** The offset of the chunk within the snapshot's state. */
   readonly offsetBytes: number;
-  /** Its bytes; empty only if the state is empty. */
+  /** The bytes of the chunk; empty only if the state is empty. */
   readonly data: Uint8Array;
 }

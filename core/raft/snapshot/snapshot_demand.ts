@@ -8,23 +8,26 @@ import { startSnapshotTransfer } from "./snapshot_transfer.ts";
 import { isRecentlyActive, type NodeState } from "../state.ts";
 
 /**
- * Election timeouts before the leader takes another snapshot for a follower after the disk was
- * full. Each attempt may use up space that the log needs.
+ * The election timeouts that a leader waits before it tries another snapshot for a follower, after
+ * one has failed on a full disk. Each attempt may use up space that the log needs.
  */
 const RETRY_ELECTION_TIMEOUTS = 16;
 
-/** Reasons of the followers for a leader to delay its next snapshot, or to take one at once. */
+/** Whether the followers need a leader to postpone its next snapshot, or to take one at once. */
 export interface SnapshotDemand {
-  /** Whether an active follower is being sent a snapshot or entries from before the newest snapshot. */
+  /**
+   * Whether an active follower is still receiving an older snapshot, or entries that the newest one
+   * covers. A new snapshot could make it start over.
+   */
   readonly isOlderOnItsWay: boolean;
   /**
-   * Whether a follower that lost the state before its log needs a snapshot at or before the given
-   * index. An idle leader has no other reason to take one.
+   * Whether a follower is waiting for a later snapshot than the newest, and one at the given index
+   * would do. An idle leader has no other reason to take one.
    */
   readonly isNeeded: boolean;
 }
 
-/** Returns the reasons for and against a snapshot of the state at `appliedIndex`. */
+/** Returns whether followers need a snapshot at `appliedIndex` now, or need it to be postponed. */
 export function snapshotDemandAt(
   state: NodeState<unknown>,
   appliedIndex: LogIndex,

@@ -17,8 +17,8 @@ import { applyConfigurationEntry, type NodeState, restoreCommit } from "../state
 const CHUNK_DOUBLINGS_MAX = 2;
 
 /**
- * Starts to send a follower the newest snapshot if that reaches `index`. Otherwise the follower
- * waits for the next snapshot that does.
+ * Starts to send a follower the newest snapshot, if that covers `index`. Otherwise the follower
+ * waits for a later snapshot that does.
  */
 export function startSnapshotTransfer(
   { snapshot }: NodeState<unknown>,
@@ -29,7 +29,10 @@ export function startSnapshotTransfer(
   else progress.pendingSnapshotIndex = index;
 }
 
-/** Has storage read the next chunk for a follower, unless the last one may still be answered. */
+/**
+ * Asks storage to read the next chunk for a follower, unless the response to the last one may still
+ * arrive.
+ */
 export function readSnapshotChunk(
   state: NodeState<unknown>,
   to: NodeId,
@@ -45,7 +48,10 @@ export function readSnapshotChunk(
   state.outbox.tasks.push({ kind: "read_chunk", to, meta, offsetBytes });
 }
 
-/** Sends a follower the chunk that storage has read; null if the snapshot is deleted. */
+/**
+ * Sends a follower the chunk that storage has read. `chunk` is null if the snapshot has been
+ * deleted.
+ */
 export function sendSnapshotChunk(
   state: NodeState<unknown>,
   to: NodeId,
@@ -54,8 +60,7 @@ export function sendSnapshotChunk(
   const found = snapshotSentTo(state, to);
   if (found === null || found.sending.meta.last.index !== index) return;
   if (chunk === null) {
-    // A newer snapshot has replaced it. The next append finds that the entries are gone and sends
-    // that.
+    // A newer snapshot has replaced it. The next probe finds the entries compacted, and sends that one.
     found.progress.becomeProbe(indexAfter(found.progress.matchIndex));
     return;
   }
@@ -63,7 +68,10 @@ export function sendSnapshotChunk(
   state.outbox.send(to, { type: "snapshot_request", term: state.term, chunk });
 }
 
-/** Handles a follower's request for the next chunk, or its news that the snapshot is installed. */
+/**
+ * Handles a follower's response, which asks for the next chunk or reports that the snapshot is
+ * installed.
+ */
 export function onSnapshotResponse(
   state: NodeState<unknown>,
   from: NodeId,
@@ -100,7 +108,7 @@ function snapshotSentTo(
   return progress?.state.kind === "snapshot" ? { progress, sending: progress.state } : null;
 }
 
-/** Has storage store a chunk that the leader of this term sent. */
+/** Handles InstallSnapshot (§7): asks storage to stage a chunk from the leader of this term. */
 export function onSnapshotRequest<Token>(
   state: NodeState<Token>,
   from: NodeId,
@@ -114,8 +122,8 @@ export function onSnapshotRequest<Token>(
     return;
   }
   if (state.installing !== null) return;
-  // The snapshot ends before this node's log begins, because the node lost its state to damage. To
-  // install it would drop entries that the node has acknowledged. The response names the first
+  // The snapshot ends before this node's log begins, and the node's own snapshot is corrupt.
+  // Installing it would drop entries that the node has acknowledged. The response names the first
   // index that helps, since an idle leader has no other reason to take a newer snapshot.
   if (meta.last.index < state.log.base.index) {
     respond(state, from, { last: state.log.base, nextOffsetBytes: 0, installed: false });
@@ -125,7 +133,8 @@ export function onSnapshotRequest<Token>(
 }
 
 /**
- * Checks that a snapshot agrees with the entries that are committed here, as far as its record reaches.
+ * Checks that a snapshot agrees with this node's committed entries, as far as the terms that both
+ * record can tell.
  *
  * @throws {SnapshotConflictError} if it contradicts them
  */
@@ -151,14 +160,14 @@ export function onChunkStaged(
   }
   // The chunks of a repair arrive without a snapshot request.
   checkHistory(state, from, meta);
-  // A snapshot from a member that does not lead may be of a later term. Its entries are committed.
-  // The leader of an earlier term may have others in their place, and must not count this node any
-  // more.
+  // During a repair, a snapshot from another follower may end in a later term. Its entries are
+  // committed, but a leader of an earlier term may have different ones at those indexes. Entering the
+  // later term keeps such a leader from counting this node.
   if (meta.last.term > state.term) becomeFollower(state, meta.last.term, null);
   state.installing = { from, meta, begun: false };
 }
 
-/** Has storage install a complete snapshot once no batch is being written. */
+/** Asks storage to install a completely received snapshot, once no batch is being written. */
 export function maybeInstall(state: NodeState<unknown>): void {
   const { installing } = state;
   if (installing === null || installing.begun || state.durability.isWriting) return;
@@ -167,9 +176,9 @@ export function maybeInstall(state: NodeState<unknown>): void {
 }
 
 /**
- * Continues from a snapshot that storage and state machine have installed. If `ok` is false its
- * bytes did not match their digest, and the leader sends it again. If they matched and do not load,
- * the node asks for a later snapshot.
+ * Continues from a snapshot that storage and the state machine have installed. If `ok` is false, its
+ * bytes did not match their digest, and the leader sends it again. With `isUnloadable`, the node
+ * asks for a later snapshot instead.
  */
 export function onInstalled(
   state: NodeState<unknown>,

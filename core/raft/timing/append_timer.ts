@@ -17,7 +17,10 @@ export class AppendTimer {
     return Math.max(this.#lastDurationMs, this.#timedIndex === null ? 0 : nowMs - this.#sentMs);
   }
 
-  /** Records an append. A repeated one is not timed, since the follower may be writing it already. */
+  /**
+   * Records that an append was sent. A repeated one is not timed, since the follower may be writing
+   * it already.
+   */
   onSent(lastIndex: LogIndex, nowMs: number): void {
     if (lastIndex <= this.#sentIndex) return;
     this.#sentIndex = lastIndex;

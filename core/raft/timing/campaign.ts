@@ -7,16 +7,25 @@ import { campaignSoon } from "./election_timer.ts";
 import { graceMsFor, isDiskHanging } from "./slow_disk.ts";
 import type { TimingState } from "./timing_state.ts";
 
-/** A voter finishes its present batch, and then writes its vote. */
+/**
+ * The syncs that a voter may need before it can respond: that of its current batch, and that of its
+ * vote.
+ */
 const VOTER_SYNCS = 2;
 
-/** Returns true, once, when the failure detector suspects the leader and no slow command explains its silence. */
+/**
+ * Returns true, once, when the failure detector suspects the leader and no slow command explains its
+ * silence.
+ */
 export function suspectsLeader(state: TimingState): boolean {
   const { detector, nowMs } = state;
   return detector !== null && detector.check(nowMs) && areQuickAfter(state, detector.appliedIndex);
 }
 
-/** Whether no entry after `index` could keep a leader from sending heartbeats while it applies it. */
+/**
+ * Whether every command after `index` is quick to apply. A slow one would explain why the leader
+ * sends no heartbeats.
+ */
 function areQuickAfter({ log, isQuick }: TimingState, index: LogIndex): boolean {
   return isQuick === undefined || [...log.intactEntriesAfter(index)]
     .every(({ kind, payload }) => kind !== "command" || isQuick(payload));
@@ -28,7 +37,10 @@ export function isPreferred(state: TimingState, peer: NodeId, last: LogPosition)
   return peer < state.id || !isUpToDate(state.log.last, last);
 }
 
-/** Postpones a campaign by half a heartbeat while the disk could not write a vote. Returns whether it did. */
+/**
+ * Postpones a campaign by half a heartbeat while the disk could not write a vote. Returns whether it
+ * did.
+ */
 export function maybeWaitForDisk(state: TimingState): boolean {
   if (!(isDiskHanging(state) || isDiskCatchingUp(state))) return false;
   state.electionDeadlineMs = state.nowMs + state.timing.heartbeatMs / 2;
@@ -36,9 +48,10 @@ export function maybeWaitForDisk(state: TimingState): boolean {
 }
 
 /**
- * Whether the disk is writing what queued up behind a batch that hung. A vote would wait for that write
- * anyway. If the node asked for pre-votes now, its peers might give up before the vote request arrives.
- * The wait ends a heartbeat before this batch would count as hung, so it never prevents a campaign.
+ * Whether the disk is writing the backlog of a batch that hung. A vote would have to wait for that
+ * write, so if the node asked for pre-votes now, its peers might give up before the vote request
+ * arrives. This turns false a heartbeat before the current batch would count as hung, so it never
+ * prevents a campaign.
  */
 function isDiskCatchingUp({ durability, nowMs, timing }: TimingState): boolean {
   return durability.isWriting && durability.lastWriteMs >= timing.electionTimeoutMsMin &&
@@ -46,8 +59,9 @@ function isDiskCatchingUp({ durability, nowMs, timing }: TimingState): boolean {
 }
 
 /**
- * Lets a deposed leader campaign once the later term is durable. Voters that have just heard this node
- * ignore the candidate of that term. Those that do vote began their syncs when this node did.
+ * Schedules an early campaign for a leader that a later term has deposed, once that term is durable.
+ * Voters that have just heard from this node ignore the candidate of that term, so it may not win.
+ * Those that do vote began their syncs when this node did, and get the time for one more.
  */
 export function campaignIfDeposed(state: TimingState): void {
   if (!state.isDeposed || !state.durability.holds(state.term, state.votedFor)) return;

@@ -4,7 +4,10 @@
 
 import type { FollowerView, LeaderView, TimingState } from "./timing_state.ts";
 
-/** The round trip from which a follower is far. Those within a region take a few milliseconds. */
+/**
+ * The round trip from which a follower counts as distant. Within a region it takes a few
+ * milliseconds.
+ */
 const FAR_MS_MIN = 10;
 
 /**
@@ -24,8 +27,9 @@ function deferralMsOf({ windows }: TimingState): number {
 }
 
 /**
- * Returns when a follower must get new entries. One that the last commit did not wait for gets them in
- * fewer and larger appends. It is back in the quorum as soon as it is faster than a member of that.
+ * Returns the time at which a follower is due to get new entries. A follower that the last commit
+ * did not wait for gets them later, in fewer and larger appends. That ends once it is again among
+ * the fastest quorum.
  */
 export function appendDueMsOf(state: TimingState, progress: FollowerView): number {
   const { deferral, nextIndex } = progress;
@@ -34,7 +38,10 @@ export function appendDueMsOf(state: TimingState, progress: FollowerView): numbe
   return deferral.appendSentMs + deferralMsOf(state);
 }
 
-/** Returns when a follower must learn the commit index. In a stream of writes the next append carries it. */
+/**
+ * Returns the time at which a follower is due to be told the commit index; infinity if it needs no
+ * message. During a stream of writes, the next append carries the index.
+ */
 export function commitDueMsOf(state: TimingState, progress: FollowerView): number {
   const { deferral } = progress;
   const commitIndex = learnsCommitEarly(state, progress)
@@ -44,7 +51,10 @@ export function commitDueMsOf(state: TimingState, progress: FollowerView): numbe
   return servesReads(state, progress) ? state.nowMs : deferral.commitSentMs + deferralMsOf(state);
 }
 
-/** Whether a follower is far, and has been sent all committed entries but has not acknowledged them. */
+/**
+ * Whether a follower is distant, and has been sent all committed entries but has not acknowledged
+ * them yet.
+ */
 export function learnsCommitEarly(
   { commitIndex }: TimingState,
   progress: FollowerView,
@@ -54,12 +64,18 @@ export function learnsCommitEarly(
   return isFar && state.kind === "replicate" && matchIndex < commitIndex && commitIndex < nextIndex;
 }
 
-/** Whether a new round of reads follows the last one so closely that the slower followers are left out. */
+/**
+ * Whether a new round of reads follows the last one so closely that the slower followers are left
+ * out.
+ */
 export function isRoundDeferred(state: TimingState, { roundStartedMs }: LeaderView): boolean {
   return state.nowMs < roundStartedMs + deferralMsOf(state);
 }
 
-/** Returns when a follower that was left out of a round of reads must be asked, too. */
+/**
+ * Returns the time at which a follower that was left out of an unconfirmed round of reads is asked
+ * too.
+ */
 export function roundDueMsOf(
   state: TimingState,
   { reads, roundStartedMs }: LeaderView,
@@ -68,7 +84,10 @@ export function roundDueMsOf(
   return deferral.lacksRound && reads.isOpen ? roundStartedMs + deferralMsOf(state) : Infinity;
 }
 
-/** Whether clients of a follower may be waiting until it has applied an entry. */
+/**
+ * Whether the follower has asked for a read index within the last heartbeat, so that its clients may
+ * be waiting for entries.
+ */
 function servesReads({ nowMs, timing }: TimingState, { deferral }: FollowerView): boolean {
   return nowMs < deferral.lastReadMs + timing.heartbeatMs;
 }

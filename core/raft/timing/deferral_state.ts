@@ -2,7 +2,10 @@
 
 import { INDEX_ZERO, type LogIndex } from "../ids.ts";
 
-/** The leader's record of what it last sent to a follower, and of who may wait for that follower. */
+/**
+ * What the leader last sent to a follower, and whether commits or reads are waiting for that
+ * follower.
+ */
 export class DeferralState {
   /** The highest commit index sent to the follower. */
   sentCommit: LogIndex = INDEX_ZERO;

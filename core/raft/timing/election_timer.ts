@@ -26,9 +26,9 @@ export function postponeCampaign(state: TimingState): void {
 }
 
 /**
- * Moves the election deadline forward. All followers lose a leader at the same moment, so a random
- * spread keeps them from campaigning together. It grows with each campaign that elected no leader,
- * until it is long enough for the slowest link.
+ * Makes the election timer expire soon. All followers lose a leader at the same moment, so a random
+ * delay keeps them from campaigning together. The delay grows fourfold with each campaign that
+ * elects no leader, until it is long enough for the slowest link.
  */
 export function campaignSoon(state: TimingState): void {
   const { heartbeatMs, electionTimeoutMsMin } = state.timing;
@@ -38,14 +38,20 @@ export function campaignSoon(state: TimingState): void {
   state.electionDeadlineMs = Math.min(state.electionDeadlineMs, soonMs);
 }
 
-/** Sets the timer of a pre-candidate. A pre-vote changes nothing, so one without a response is repeated soon. */
+/**
+ * Sets the timer of a pre-candidate. A pre-vote changes nothing, so one without a response is
+ * repeated soon.
+ */
 export function startPreVoteTimer(state: TimingState): void {
   const { heartbeatMs } = state.timing;
   state.electionDeadlineMs = state.nowMs +
     randomMs(state, { min: 2 * heartbeatMs, max: 4 * heartbeatMs });
 }
 
-/** Sets the timer of a candidate, which waits for votes less long than a follower waits for its leader. */
+/**
+ * Sets the timer of a candidate, which waits for votes less long than a follower waits for its
+ * leader.
+ */
 export function startCandidateTimer(state: TimingState): void {
   const { heartbeatMs, electionTimeoutMsMin } = state.timing;
   state.electionDeadlineMs = state.nowMs +

@@ -5,17 +5,22 @@
 import { INDEX_ZERO, type LogIndex } from "../ids.ts";
 import type { RaftTiming } from "../options.ts";
 
-/** The factor by which a silence must exceed the longest recent one. */
+/**
+ * The factor by which a silence must exceed the longest recent one before the leader is suspected.
+ */
 const MARGIN = 3;
 
 /** The time for which a silence counts as recent, in election timeouts. */
 const MEMORY_TIMEOUTS = 60;
 
-/** A follower's record of the silences of one leader. */
+/** Measures the gaps between the messages of one leader, and notices an unusually long one. */
 export class FailureDetector {
   /** The time of the next {@linkcode FailureDetector.check}; infinite if the election timer decides. */
   dueMs = Infinity;
-  /** The last entry that this node had applied at the last message. The leader may be busy with later ones. */
+  /**
+   * The last entry that this node had applied at the last message. The leader may be busy with later
+   * ones.
+   */
   appliedIndex = INDEX_ZERO;
   readonly #timing: RaftTiming;
   readonly #silenceMsMin: number;
@@ -25,7 +30,7 @@ export class FailureDetector {
   #longestEndedMs = -Infinity;
   #isOverdue = false;
 
-  /** Begins at the first message of a leader. */
+  /** Creates a detector at the first message of a leader. */
   constructor(timing: RaftTiming, nowMs: number) {
     this.#timing = timing;
     // A voter that has granted a lease may not act on a suspicion.
@@ -54,8 +59,9 @@ export class FailureDetector {
   }
 
   /**
-   * Returns once that the leader has been silent for too long. The last heartbeat interval counts from
-   * an earlier check: a follower that was paused itself first reads what has arrived meanwhile.
+   * Returns true, once, when the leader has been silent for too long. That takes two calls, a
+   * heartbeat interval apart, so that a follower that was itself paused first reads the messages
+   * that have arrived meanwhile.
    */
   check(nowMs: number): boolean {
     if (nowMs < this.dueMs) return false;

@@ -1,28 +1,38 @@
-// A slow disk. An election costs several syncs, and helps only if the next leader has a better disk. So
-// a leader compares its disk with the followers', and elections allow for the time of a sync.
+// Timing for slow disks. An election costs several syncs, and helps only if the next leader has a better
+// disk. So a leader compares its disk with the followers', and elections allow for the time of a sync.
 //
-// A stall of all disks is the exception. Leases count the time between the entries of one term, and no
-// holder can renew while nothing commits. The leader therefore stops taking commands, and ends its term
-// if the stall lasts. The time since its last entry then counts for no lease. Quick disks that turn slow
-// look like a stall at first, and cost one election.
+// A stall of all disks is the exception, because of key leases. They expire by the time between the
+// entries of one term, and no holder can renew one while nothing commits. The leader therefore stops
+// taking commands, and steps down if the stall lasts. The time since its last entry then counts against
+// no lease. Quick disks that turn slow look like a stall at first, and cost one election.
 
 import { quorumValue } from "../quorum.ts";
 import type { StepDownReason } from "../state.ts";
 import type { LeaderView, TimingState } from "./timing_state.ts";
 
 /**
- * The factor by which a batch must outlast another to be clearly slower. On equal disks, one that begins
- * a segment of the log takes four syncs instead of one.
+ * The factor by which one batch must take longer than another to count as clearly slower. It must
+ * exceed four: on equal disks, a batch that begins a new log segment takes four syncs instead of
+ * one.
  */
 const MARGIN = 8;
 
-/** The limit of that margin: more than four syncs of 1.5 s, and less than two thirds of a lease of 10 s. */
+/**
+ * The longest stall that `MARGIN` can allow. It is more than four syncs of 1.5 s, and less than two
+ * thirds of a key lease of 10 s.
+ */
 const STALL_MS_MAX = 6_500;
 
-/** The election timeouts for which a batch may be late while the followers commit without it. */
+/**
+ * The election timeouts for which the leader's batch may be late while the followers still commit
+ * without it.
+ */
 const LATE_TIMEOUTS_MAX = 5;
 
-/** Returns the reason for which a leader must step down for its disk; null if it has none. */
+/**
+ * Returns why a leader must step down because of its disk: it is much slower than the followers', or
+ * has stalled. Null if neither.
+ */
 export function diskFaultOf(
   state: TimingState,
   leader: LeaderView,
@@ -31,9 +41,9 @@ export function diskFaultOf(
   const writingMs = durability.writingForMs(nowMs);
   if (writingMs < electionTimeoutMsMin) return null;
   if (writingMs >= MARGIN * followersWriteMs(state, leader)) return "slow_disk";
-  // An overloaded thread makes a batch late, too. While entries commit, holders can renew.
+  // An overloaded thread makes a batch late, too. While entries commit, leases can be renewed.
   if (!isStalled(state) && writingMs < LATE_TIMEOUTS_MAX * electionTimeoutMsMin) return null;
-  // Slow batches may be the onset of a stall, so they count only if the leader's vote was slow too.
+  // Slow batches may be the beginning of a stall, so they count only if the leader's vote was slow too.
   const usualWriteMs = Math.min(durability.usualWriteMs, leader.voteWriteMs);
   // A disk on which every batch exceeds the limit must still commit.
   const stallMs = Math.max(Math.min(MARGIN * usualWriteMs, STALL_MS_MAX), 2 * usualWriteMs);
@@ -41,8 +51,9 @@ export function diskFaultOf(
 }
 
 /**
- * Returns the time in which a quorum without the leader stores entries. It is infinite unless that quorum
- * is ahead of the leader's disk: its own disks may have stalled since they were last timed.
+ * Returns how long a quorum without the leader takes to store entries. It is infinite unless such a
+ * quorum is ahead of the leader's disk, since the followers' disks may also have stalled since they
+ * were last timed.
  */
 function followersWriteMs(state: TimingState, leader: LeaderView): number {
   // A quorum reaches the largest values, so the times are negated.
@@ -53,7 +64,10 @@ function followersWriteMs(state: TimingState, leader: LeaderView): number {
   });
 }
 
-/** Whether the node leads, and neither its disk nor its commit index has moved for an election timeout. */
+/**
+ * Whether the node leads, and neither its disk nor its commit index has moved for an election
+ * timeout.
+ */
 export function isStalled({ role, durability, nowMs, timing }: TimingState): boolean {
   if (role.kind !== "leader" || role.uncommittedSinceMs === null) return false;
   const stalledMs = Math.min(durability.writingForMs(nowMs), nowMs - role.uncommittedSinceMs);
@@ -66,8 +80,9 @@ export function isDiskHanging({ durability, nowMs, timing }: TimingState): boole
 }
 
 /**
- * Returns the time that the node allows a peer for a number of syncs. It goes by its own last batch, or by
- * `syncMsMin` if that is longer. The limit keeps one stall from delaying the next election.
+ * Returns how long to allow a peer for a number of syncs. Each is assumed to take as long as this
+ * node's last batch, or `syncMsMin` if that is longer, but at most the longest election timeout, so
+ * that one stall cannot delay the next election much.
  */
 export function graceMsFor(
   { durability, timing }: TimingState,

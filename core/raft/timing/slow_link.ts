@@ -1,4 +1,4 @@
-// A long message on a slow link. It holds up all heartbeats and responses behind it: 1 MiB takes eight
+// Timing for slow links. A long message holds up all heartbeats and responses behind it: 1 MiB takes eight
 // seconds at 1 Mbit/s. The transport tells both ends while its bytes arrive, and the timers that wait
 // for the peer begin again. They thus measure silence, and not the length of a message.
 

@@ -5,14 +5,17 @@ import type { StepDownReason } from "../state.ts";
 import { diskFaultOf } from "./slow_disk.ts";
 import type { LeaderView, TimingState } from "./timing_state.ts";
 
-/** Returns why the leader should step down now: it has lost its quorum, or its disk is slow. Null if neither. */
+/**
+ * Returns why the leader should step down now: it has lost its quorum, or its disk is slow. Null if
+ * neither.
+ */
 export function reasonToStepDown(state: TimingState, leader: LeaderView): StepDownReason | null {
   return isQuorumActive(state, leader) ? diskFaultOf(state, leader) : "no_quorum";
 }
 
 /**
- * Whether a quorum has answered within an election timeout (check-quorum, thesis §6.2). Without
- * one, another node may lead, and clients are better served there.
+ * Whether a quorum has responded within the longest election timeout (check-quorum, thesis §6.2).
+ * Without one, another node may lead by now, and clients are better served there.
  */
 function isQuorumActive(state: TimingState, leader: LeaderView): boolean {
   const contact = quorumValue(

@@ -7,12 +7,16 @@ import { isRecentlyActive } from "../state.ts";
 import { graceMsFor } from "./slow_disk.ts";
 import type { FollowerView, LeaderView, TimingState } from "./timing_state.ts";
 
-/** The target finishes its present batch, then writes the rest of the log, and then its vote. */
+/**
+ * The syncs that the target of a transfer may need: for its current batch, the rest of the log, and
+ * its vote.
+ */
 const TARGET_SYNCS = 3;
 
 /**
- * Returns the successor of a leader that steps down at once: the nearest voter with the longest log. Entries
- * that are not yet acknowledged count, because voters that hold them refuse a candidate that does not.
+ * Returns the successor of a leader that steps down at once: the nearest voter with the longest log.
+ * Entries that are not yet acknowledged count, because voters that hold them refuse a candidate that
+ * does not.
  */
 export function successorAmong<Follower extends FollowerView>(
   state: TimingState,
@@ -28,8 +32,8 @@ export function successorAmong<Follower extends FollowerView>(
 }
 
 /**
- * Returns the target of a leadership transfer: `target` if it is an active voter, or without a target the
- * nearest active voter that keeps up. Null if there is none.
+ * Returns the target of a leadership transfer: `target` if it is an active voter, or without a
+ * target the nearest active voter that keeps up. Null if there is none.
  */
 export function transferTargetOf(
   state: TimingState,
@@ -55,7 +59,10 @@ export function transferDeadlineMs(state: TimingState): number {
   return state.nowMs + state.timing.electionTimeoutMsMin + graceMsFor(state, TARGET_SYNCS);
 }
 
-/** Whether a follower has the log of the `best` one, or stores entries within a round trip after it. */
+/**
+ * Whether a follower has as many entries as `best`, or acknowledges appends at most one round trip
+ * later.
+ */
 function keepsUp(
   progress: FollowerView,
   { best, nowMs }: { best: FollowerView; nowMs: number },
@@ -66,7 +73,10 @@ function keepsUp(
   return progress.maySend() && best.roundTripMs < Infinity && lagMs <= best.roundTripMs;
 }
 
-/** A follower whose connection has just broken is still active, but the leader only probes it. */
+/**
+ * Whether the leader is pipelining to a follower. One whose connection has just broken still counts
+ * as active, but is only probed.
+ */
 function isReplicating({ state }: FollowerView): boolean {
   return state.kind === "replicate";
 }

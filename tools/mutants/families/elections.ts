@@ -36,7 +36,7 @@ export const ELECTIONS: readonly Mutant[] = [
     row: "E4",
     bug: "votes are asked for before the own term and vote are durable",
     file: "core/raft/outbox.ts",
-    anchor: `    case "vote_request": // it shows the sender's vote for itself
+    anchor: `    case "vote_request": // It implies the sender's vote for itself.
     case "vote_response":
     case "append_accepted":
       return true;`,
