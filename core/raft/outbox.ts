@@ -94,7 +94,7 @@ export class OutboxBuilder<Token> {
 
   /** Returns the messages to send now and those to send after `persist`, given what is durable. */
   takeMessages(
-    durable: DurableMark,
+    durable: DurableProgress,
     persist: PersistBatch | null,
   ): { now: Envelope<RaftMessage>[]; after: Envelope<RaftMessage>[] } {
     const now: Envelope<RaftMessage>[] = [];
@@ -124,20 +124,20 @@ function hold(waiting: Envelope<RaftMessage>[], envelope: Envelope<RaftMessage>)
   const at = waiting.findIndex((each) => each.to === to && each.message.type === message.type);
   const earlier = waiting[at]?.message;
   if (earlier === undefined) waiting.push(envelope);
-  else if (!isLess(message, earlier)) waiting[at] = envelope;
+  else if (!acknowledgesLess(message, earlier)) waiting[at] = envelope;
 }
 
 /**
  * Whether `message` acknowledges fewer entries than `earlier`, because it responds to a delayed
  * request.
  */
-function isLess(message: RaftMessage, earlier: RaftMessage): boolean {
+function acknowledgesLess(message: RaftMessage, earlier: RaftMessage): boolean {
   return message.type === "append_accepted" && earlier.type === "append_accepted" &&
     message.matchIndex < earlier.matchIndex;
 }
 
 /** How much of the node's state is durable, which decides the messages that may be sent. */
-export interface DurableMark {
+export interface DurableProgress {
   readonly term: Term;
   /** Whether the present vote is durable. */
   readonly vote: boolean;
@@ -168,7 +168,7 @@ function needsDisk(message: RaftMessage): boolean {
 }
 
 /** Whether the term of a message is durable on this node's disk. */
-function isTermDurable(message: RaftMessage, durable: DurableMark): boolean {
+function isTermDurable(message: RaftMessage, durable: DurableProgress): boolean {
   // No node has entered the term of a pre-vote.
   if (message.type === "pre_vote_request") return true;
   if (message.type === "pre_vote_response" && message.granted) return true;
@@ -176,7 +176,7 @@ function isTermDurable(message: RaftMessage, durable: DurableMark): boolean {
 }
 
 /** Whether what a waiting message grants or acknowledges has become durable. */
-function isContentDurable(message: RaftMessage, durable: DurableMark): boolean {
+function isContentDurable(message: RaftMessage, durable: DurableProgress): boolean {
   if (message.term > durable.term) return false;
   switch (message.type) {
     case "append_accepted":

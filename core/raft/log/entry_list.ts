@@ -59,21 +59,21 @@ export class EntryList {
   at(position: number): StoredEntry | undefined {
     const block = this.#blockOf(position);
     if (block === null) return this.#recent[position - this.#blockLength];
-    return entryIn(block, this.#placeOf(position));
+    return entryIn(block, this.#positionInBlock(position));
   }
 
   /** Returns the term of the entry at a position, or undefined. */
   termAt(position: number): Term | undefined {
     const block = this.#blockOf(position);
     if (block === null) return this.#recent[position - this.#blockLength]?.term;
-    return block.terms[this.#placeOf(position)];
+    return block.terms[this.#positionInBlock(position)];
   }
 
   /** Returns the size of the entry at a position; 0 if it is corrupt. */
   sizeBytesAt(position: number): number {
     const block = this.#blockOf(position);
     if (block !== null) {
-      const at = this.#placeOf(position);
+      const at = this.#positionInBlock(position);
       return entrySizeBytes({ payload: block.large.get(at) ?? rangeIn(block, at) });
     }
     const entry = this.#recent[position - this.#blockLength];
@@ -93,7 +93,7 @@ export class EntryList {
    *   together.
    */
   push(entry: StoredEntry, use?: BufferUse): void {
-    this.#recent.push(isCorrupt(entry) ? entry : trimmed(entry, use));
+    this.#recent.push(isCorrupt(entry) ? entry : withoutOversizedBuffer(entry, use));
     if (this.#recent.length < RECENT_ENTRIES + BLOCK_ENTRIES) return;
     const oldest = this.#recent.slice(0, BLOCK_ENTRIES);
     // A corrupt entry must stay an object, so that `restore` can replace it.
@@ -113,7 +113,7 @@ export class EntryList {
 
   /** Replaces the corrupt entry at a position by its copy. */
   restore(position: number, entry: Entry): void {
-    this.#recent[position - this.#blockLength] = trimmed(entry);
+    this.#recent[position - this.#blockLength] = withoutOversizedBuffer(entry);
   }
 
   /** Deletes the entries from a position on. */
@@ -153,7 +153,7 @@ export class EntryList {
     return this.#blocks[Math.floor((position + this.#deleted) / BLOCK_ENTRIES)] ?? null;
   }
 
-  #placeOf(position: number): number {
+  #positionInBlock(position: number): number {
     return (position + this.#deleted) % BLOCK_ENTRIES;
   }
 }
@@ -183,7 +183,7 @@ export function bufferUseOf(entries: Iterable<StoredEntry>): BufferUse | undefin
  * Copies a large payload if its buffer is much larger than the payloads that use it, so that the
  * buffer can be freed.
  */
-function trimmed(entry: Entry, use?: BufferUse): Entry {
+function withoutOversizedBuffer(entry: Entry, use?: BufferUse): Entry {
   const { payload } = entry;
   if (!isLarge(payload)) return entry;
   const usedBytes = use?.get(payload.buffer) ?? payload.length;

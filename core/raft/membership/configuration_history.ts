@@ -7,7 +7,7 @@ import type { LogIndex, NodeId } from "../ids.ts";
 import type { SnapshotPoint } from "../snapshot/snapshot.ts";
 
 /** A configuration and the index of its entry. */
-export interface PlacedConfiguration {
+export interface IndexedConfiguration {
   /**
    * The index of the entry. It is the snapshot's index if the configuration comes from a snapshot
    * that does not record it, and 0 for the initial configuration.
@@ -17,27 +17,29 @@ export interface PlacedConfiguration {
 }
 
 /** Returns the configuration of a snapshot, with the index of its entry if the snapshot has that. */
-export function placedConfigurationOf({ last, configuration }: SnapshotPoint): PlacedConfiguration {
+export function configurationOfSnapshot(
+  { last, configuration }: SnapshotPoint,
+): IndexedConfiguration {
   return { index: configuration.index ?? last.index, configuration };
 }
 
 /** The configurations of the log in memory, and the one that applied before it. */
 export class ConfigurationHistory {
-  #placed: PlacedConfiguration[];
+  #configurations: IndexedConfiguration[];
 
   /** Takes the configuration that applied before the log in memory. */
-  constructor(first: PlacedConfiguration) {
-    this.#placed = [first];
+  constructor(first: IndexedConfiguration) {
+    this.#configurations = [first];
   }
 
   /** The configuration in force: the last one in the log. */
-  get latest(): PlacedConfiguration {
-    return this.#placed.at(-1) as PlacedConfiguration;
+  get latest(): IndexedConfiguration {
+    return this.#configurations.at(-1) as IndexedConfiguration;
   }
 
   /** Returns the configuration that was in force once the entry at `index` had been appended. */
   at(index: LogIndex): Configuration {
-    const found = this.#placed.findLast((placed) => placed.index <= index);
+    const found = this.#configurations.findLast((indexed) => indexed.index <= index);
     invariant(found !== undefined, "the configuration at an applied index is known", () => index);
     return found.configuration;
   }
@@ -64,41 +66,43 @@ export class ConfigurationHistory {
   }
 
   /** Adds the configuration of an appended entry. */
-  append(placed: PlacedConfiguration): void {
-    invariant(placed.index > this.latest.index, "configurations follow each other in the log");
-    this.#placed.push(placed);
+  append(indexed: IndexedConfiguration): void {
+    invariant(indexed.index > this.latest.index, "configurations follow each other in the log");
+    this.#configurations.push(indexed);
   }
 
   /** Adds the configuration of an entry that was corrupt and is repaired. */
-  restore(placed: PlacedConfiguration): void {
-    const at = this.#placed.findLastIndex(({ index }) => index < placed.index);
-    invariant(at >= 0, "what is restored lies behind what is in force", () => placed.index);
-    this.#placed.splice(at + 1, 0, placed);
+  restore(indexed: IndexedConfiguration): void {
+    const at = this.#configurations.findLastIndex(({ index }) => index < indexed.index);
+    invariant(at >= 0, "what is restored lies behind what is in force", () => indexed.index);
+    this.#configurations.splice(at + 1, 0, indexed);
   }
 
   /** Drops the configurations of entries from `from` on, which the log has dropped. */
   truncateFrom(from: LogIndex): void {
-    this.#placed = this.#placed.filter((placed, at) => at === 0 || placed.index < from);
+    this.#configurations = this.#configurations.filter((indexed, at) =>
+      at === 0 || indexed.index < from
+    );
   }
 
   /** Drops configurations that applied only before `index`. */
   compact(index: LogIndex): void {
-    const keep = this.#placed.findLastIndex((placed) => placed.index <= index);
-    if (keep > 0) this.#placed = this.#placed.slice(keep);
+    const keep = this.#configurations.findLastIndex((indexed) => indexed.index <= index);
+    if (keep > 0) this.#configurations = this.#configurations.slice(keep);
   }
 
   /** Starts again from the configuration of a snapshot that replaced the log. */
-  reset(first: PlacedConfiguration): void {
-    this.#placed = [first];
+  reset(first: IndexedConfiguration): void {
+    this.#configurations = [first];
   }
 
   /** Returns all fields as plain data. */
-  toJSON(): readonly PlacedConfiguration[] {
-    return this.#placed;
+  toJSON(): readonly IndexedConfiguration[] {
+    return this.#configurations;
   }
 
-  #since(commitIndex: LogIndex): PlacedConfiguration[] {
-    const committed = this.#placed.findLastIndex((placed) => placed.index <= commitIndex);
-    return this.#placed.slice(Math.max(0, committed));
+  #since(commitIndex: LogIndex): IndexedConfiguration[] {
+    const committed = this.#configurations.findLastIndex((indexed) => indexed.index <= commitIndex);
+    return this.#configurations.slice(Math.max(0, committed));
   }
 }

@@ -79,14 +79,14 @@ export function nextConfiguration(
     })
     .sort((a, b) => a.id < b.id ? -1 : 1);
   const candidates = candidatesAfter(current, change).filter(({ id }) => learners.includes(id));
-  return checked({ members, voters, votersOutgoing, learners, candidates });
+  return assertValid({ members, voters, votersOutgoing, learners, candidates });
 }
 
 /** Returns the configuration after a joint one, without the old voters. */
 export function leaveJoint(joint: Configuration): Configuration {
   invariant(isJoint(joint), "only a joint configuration is left");
   const stays = (id: NodeId) => joint.voters.includes(id) || joint.learners.includes(id);
-  return checked({
+  return assertValid({
     ...joint,
     members: joint.members.filter((member) => stays(member.id)),
     votersOutgoing: [],
@@ -185,7 +185,7 @@ function sorted(ids: readonly NodeId[]): NodeId[] {
 }
 
 /** Asserts the invariants of a configuration, and returns it. */
-function checked(configuration: Configuration): Configuration {
+function assertValid(configuration: Configuration): Configuration {
   const { members, voters, votersOutgoing, learners, candidates } = configuration;
   const ids = new Set(members.map((member) => member.id));
   invariant(ids.size === members.length, "each member is named once", () => configuration);

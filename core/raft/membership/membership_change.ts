@@ -5,7 +5,13 @@ import { encodeConfiguration } from "../../codec/configuration_codec.ts";
 import { type Configuration, isJoint } from "./configuration.ts";
 import { entrySizeBytes, type ProposalId } from "../entry.ts";
 import { indexAfter, type LogPosition, type NodeId } from "../ids.ts";
-import { appendEntry, hasCommittedInTerm, retire, sendHeartbeat, trackMembers } from "../leader.ts";
+import {
+  appendEntry,
+  hasCommittedInTerm,
+  sendHeartbeat,
+  stepDownToSuccessor,
+  trackMembers,
+} from "../leader.ts";
 import { isSuccessorId } from "./member_name.ts";
 import {
   leaveJoint,
@@ -63,17 +69,17 @@ export function proposeChange<Token>(
     return { kind: "refused", reason: "change_in_progress" };
   }
   if (options.expectedIndex !== null && options.expectedIndex !== index) {
-    role.isIndexDisputed ||= mayMeanLatest(state, options.expectedIndex);
+    role.isIndexDisputed ||= mayReferToLatestConfiguration(state, options.expectedIndex);
     return { kind: "refused", reason: "configuration_changed" };
   }
   const next = nextConfiguration(configuration, change, {
     hasCaughtUp: (id) => isReadyToVote(state, role, id),
   });
   if (typeof next === "string") return { kind: "refused", reason: next };
-  if (succeedsLivingMember(state, role, change)) {
+  if (replacesLiveMember(state, role, change)) {
     return { kind: "refused", reason: "already_member" };
   }
-  if (isJoint(next) && !canDecide(state, role, next)) {
+  if (isJoint(next) && !isMajorityResponsive(state, role, next)) {
     return { kind: "refused", reason: "voters_unreachable" };
   }
   // Record each voter's data directory. A node that returned with another one could vote twice in a term.
@@ -98,7 +104,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
   }
   forgetRemoved(state, role);
   if (!configuration.voters.includes(state.id)) {
-    retire(state, role, "not_a_voter");
+    stepDownToSuccessor(state, role, "not_a_voter");
     return;
   }
   if (role.transfer !== null) return;
@@ -107,7 +113,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
     appendConfiguration(state, role, { configuration: withIds });
     return;
   }
-  if (role.isIndexDisputed || lacksIndex(state)) {
+  if (role.isIndexDisputed || configurationLacksIndex(state)) {
     // Append the same configuration again, so that all members agree on its index.
     appendConfiguration(state, role, { configuration });
     return;
@@ -126,7 +132,7 @@ function appendConfiguration<Token>(
     readonly proposal?: ProposalId | undefined;
   },
 ): LogPosition {
-  const isIndexed = state.configuration.index !== undefined || lacksIndex(state);
+  const isIndexed = state.configuration.index !== undefined || configurationLacksIndex(state);
   const payload = encodeConfiguration(
     isIndexed ? { ...configuration, index: indexAfter(state.log.lastIndex) } : configuration,
   );
@@ -140,7 +146,7 @@ function appendConfiguration<Token>(
  * Whether the latest configuration lacks its `index` field, although every member can read that
  * field by now.
  */
-function lacksIndex(state: NodeState<unknown>): boolean {
+function configurationLacksIndex(state: NodeState<unknown>): boolean {
   return state.configuration.index === undefined && state.indexesConfigurations?.() === true;
 }
 
@@ -149,7 +155,7 @@ function lacksIndex(state: NodeState<unknown>): boolean {
  * configuration does not record its index, a node that got it from a snapshot uses the snapshot's
  * index.
  */
-function mayMeanLatest(state: NodeState<unknown>, expectedIndex: number): boolean {
+function mayReferToLatestConfiguration(state: NodeState<unknown>, expectedIndex: number): boolean {
   const { index, configuration } = state.configurations.latest;
   if (configuration.index !== undefined || expectedIndex > state.commitIndex) return false;
   return expectedIndex > index || index <= snapshotIndexOf(state);
@@ -158,30 +164,34 @@ function mayMeanLatest(state: NodeState<unknown>, expectedIndex: number): boolea
 /**
  * Whether a node that claims to have lost its directory would replace a member that still responds.
  */
-function succeedsLivingMember(
+function replacesLiveMember(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
   { add, remove }: MembershipChange,
 ): boolean {
   return add.some(({ id, replaces }) =>
     isSuccessorId(id) &&
-    [...remove, replaces].some((old) => old !== null && answers(state, leader, old))
+    [...remove, replaces].some((old) => old !== null && isResponsive(state, leader, old))
   );
 }
 
 /** Whether a member is the leader itself, or has responded to it recently. */
-function answers(state: NodeState<unknown>, leader: LeaderState<unknown>, id: NodeId): boolean {
+function isResponsive(
+  state: NodeState<unknown>,
+  leader: LeaderState<unknown>,
+  id: NodeId,
+): boolean {
   const progress = leader.progress.get(id);
   return id === state.id || (progress !== undefined && isRecentlyActive(state, progress));
 }
 
 /** Whether a majority of the new voters has responded recently. */
-function canDecide(
+function isMajorityResponsive(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
   { voters }: Configuration,
 ): boolean {
-  return voters.filter((id) => answers(state, leader, id)).length >= majorityOf(voters.length);
+  return voters.filter((id) => isResponsive(state, leader, id)).length >= majorityOf(voters.length);
 }
 
 function isReadyToVote(

@@ -3,7 +3,7 @@
 
 import { invariant } from "../../assert.ts";
 import { compareHistories } from "../../identity/history.ts";
-import { placedConfigurationOf } from "../membership/configuration_history.ts";
+import { configurationOfSnapshot } from "../membership/configuration_history.ts";
 import { SnapshotConflictError } from "../errors.ts";
 import { indexAfter, type LogIndex, type LogPosition, type NodeId } from "../ids.ts";
 import { committedPointAt } from "../log/log_history.ts";
@@ -204,7 +204,7 @@ export function onInstalled(
   state.durability.onInstalled(state.log);
   state.isStateLost = false;
   state.snapshot = meta;
-  state.configurations.reset(placedConfigurationOf(meta));
+  state.configurations.reset(configurationOfSnapshot(meta));
   for (const entry of state.log.intactEntriesAfter(meta.last.index)) {
     applyConfigurationEntry(state.configurations, entry);
   }

@@ -4,7 +4,7 @@
 import { isUpToDate, type LogIndex, type LogPosition, type NodeId } from "../ids.ts";
 import { isVoter } from "../membership/configuration.ts";
 import { campaignSoon } from "./election_timer.ts";
-import { graceMsFor, isDiskHanging } from "./slow_disk.ts";
+import { isDiskHanging, timeForPeerSyncsMs } from "./slow_disk.ts";
 import type { TimingState } from "./timing_state.ts";
 
 /**
@@ -19,20 +19,21 @@ const VOTER_SYNCS = 2;
  */
 export function suspectsLeader(state: TimingState): boolean {
   const { detector, nowMs } = state;
-  return detector !== null && detector.check(nowMs) && areQuickAfter(state, detector.appliedIndex);
+  return detector !== null && detector.check(nowMs) &&
+    hasNoSlowCommandAfter(state, detector.appliedIndex);
 }
 
 /**
  * Whether every command after `index` is quick to apply. A slow one would explain why the leader
  * sends no heartbeats.
  */
-function areQuickAfter({ log, isQuick }: TimingState, index: LogIndex): boolean {
+function hasNoSlowCommandAfter({ log, isQuick }: TimingState, index: LogIndex): boolean {
   return isQuick === undefined || [...log.intactEntriesAfter(index)]
     .every(({ kind, payload }) => kind !== "command" || isQuick(payload));
 }
 
 /** Whether `peer` should campaign rather than this node, when both could win an election. */
-export function isPreferred(state: TimingState, peer: NodeId, last: LogPosition): boolean {
+export function isBetterCandidate(state: TimingState, peer: NodeId, last: LogPosition): boolean {
   if (!isVoter(state.configuration, peer)) return false;
   return peer < state.id || !isUpToDate(state.log.last, last);
 }
@@ -65,16 +66,16 @@ function isDiskCatchingUp({ durability, nowMs, timing }: TimingState): boolean {
  */
 export function campaignIfDeposed(state: TimingState): void {
   if (!state.isDeposed || !state.durability.holds(state.term, state.votedFor)) return;
-  state.votesDueMs = state.nowMs + graceMsFor(state, VOTER_SYNCS - 1);
+  state.votesDueMs = state.nowMs + timeForPeerSyncsMs(state, VOTER_SYNCS - 1);
   campaignSoon(state);
 }
 
 /** Postpones this node's next campaign by the time that its peers need to write their votes. */
-export function allowForVotes(state: TimingState): void {
+export function waitForPeersToSyncVotes(state: TimingState): void {
   const { durability, nowMs } = state;
   // On a disk that has just turned slow, the last finished batch was still a quick one.
   const hangingMs = isDiskHanging(state) ? durability.writingForMs(nowMs) : 0;
-  const graceMs = graceMsFor(state, VOTER_SYNCS, { syncMsMin: hangingMs });
+  const graceMs = timeForPeerSyncsMs(state, VOTER_SYNCS, { syncMsMin: hangingMs });
   state.votesDueMs = nowMs + graceMs;
   state.electionDeadlineMs += graceMs;
 }
@@ -84,5 +85,5 @@ export function allowForVotes(state: TimingState): void {
  * after a sync, and a rival that began meanwhile would split the vote.
  */
 export function onPreVoteGranted(state: TimingState): void {
-  if (state.votesDueMs === -Infinity) allowForVotes(state);
+  if (state.votesDueMs === -Infinity) waitForPeersToSyncVotes(state);
 }

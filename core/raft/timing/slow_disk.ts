@@ -84,7 +84,7 @@ export function isDiskHanging({ durability, nowMs, timing }: TimingState): boole
  * node's last batch, or `syncMsMin` if that is longer, but at most the longest election timeout, so
  * that one stall cannot delay the next election much.
  */
-export function graceMsFor(
+export function timeForPeerSyncsMs(
   { durability, timing }: TimingState,
   syncs: number,
   { syncMsMin = 0 } = {},

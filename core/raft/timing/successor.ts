@@ -4,7 +4,7 @@
 import type { NodeId } from "../ids.ts";
 import { isVoter } from "../membership/configuration.ts";
 import { isRecentlyActive } from "../state.ts";
-import { graceMsFor } from "./slow_disk.ts";
+import { timeForPeerSyncsMs } from "./slow_disk.ts";
 import type { FollowerView, LeaderView, TimingState } from "./timing_state.ts";
 
 /**
@@ -56,7 +56,7 @@ export function transferTargetOf(
 
 /** Returns the time at which a transfer that begins now is given up. */
 export function transferDeadlineMs(state: TimingState): number {
-  return state.nowMs + state.timing.electionTimeoutMsMin + graceMsFor(state, TARGET_SYNCS);
+  return state.nowMs + state.timing.electionTimeoutMsMin + timeForPeerSyncsMs(state, TARGET_SYNCS);
 }
 
 /**

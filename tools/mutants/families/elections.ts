@@ -268,8 +268,8 @@ export const ELECTIONS: readonly Mutant[] = [
     row: "E-5",
     bug: "a hand-over draws in nobody who hears the leader",
     file: "core/raft/election.ts",
-    anchor: "  return request.transfer || !isInLeaderLease(state);",
-    replacement: "  return !isInLeaderLease(state);",
+    anchor: "  return request.transfer || !hasActiveLeader(state);",
+    replacement: "  return !hasActiveLeader(state);",
     killer: { harness: "sim", seeds: 50, rules: ["I46"] },
   },
   {

@@ -89,7 +89,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     row: "M11",
     bug: "a received snapshot does not bring its configuration",
     file: "core/raft/snapshot/snapshot_transfer.ts",
-    anchor: "  state.configurations.reset(placedConfigurationOf(meta));",
+    anchor: "  state.configurations.reset(configurationOfSnapshot(meta));",
     replacement:
       "  const { configuration } = state;\n  state.configurations.reset({ index: meta.last.index, configuration });",
     killer: { harness: "sim", seeds: 60, rules: ["I16", "I18"] },
@@ -110,7 +110,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     row: "M12",
     bug: "a leader that removed itself leads on",
     file: "core/raft/membership/membership_change.ts",
-    anchor: '    retire(state, role, "not_a_voter");\n    return;\n',
+    anchor: '    stepDownToSuccessor(state, role, "not_a_voter");\n    return;\n',
     replacement: "    return;\n",
     killer: { harness: "sim", seeds: 50, rules: ["I17"] },
   },

@@ -84,7 +84,7 @@ export const READS: readonly Mutant[] = [
     row: "L7",
     bug: "a voter forgets its promise when it restarts",
     file: "core/raft/state.ts",
-    anchor: "    leaseUntilMs: firstVoteMs(options),",
+    anchor: "    leaseUntilMs: earliestVoteMs(options),",
     replacement: "    leaseUntilMs: -Infinity,",
     killer: { harness: "sim", seeds: 200, rules: ["I25"] },
   },
