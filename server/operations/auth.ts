@@ -151,7 +151,7 @@ export const tokens = operation("tokens", {
 
 const NEW_TOKEN = {
   timeout,
-  name,
+  name: name.meta({ description: "The name of the token, which is not secret." }),
   roles: listOf(name, ROLES_MAX).meta({ description: "The names of its roles." }),
   ttl: integer(1, TEN_YEARS_SECONDS, { unit: "seconds" }).optional().meta({
     description: "Seconds until it expires; by default it does not.",

@@ -84,7 +84,12 @@ export const members = clusterOperation("members", {
 const CHANGE_FIELDS = {
   timeout,
   add: listOf(
-    z.strictObject({ url, voter: flag.optional() }, rule("must be an object")),
+    z.strictObject({
+      url,
+      voter: flag.optional().meta({
+        description: "Whether the node becomes a voter once it has caught up; by default true.",
+      }),
+    }, rule("must be an object")),
     "Nodes that join as learners. Each becomes a voter once it has caught up, unless `voter` is false.",
   ),
   replace: listOf(
@@ -173,7 +178,7 @@ export const moveLeader = clusterOperation("moveLeader", {
   fields: {
     timeout,
     member: member.optional().meta({
-      description: "The new leader; by default the voter with the most log entries.",
+      description: "The new leader; by default the nearest voter whose log is up to date.",
     }),
   },
   failures: ["member_not_found", "not_a_voter", "no_heir", "not_taken_over"],

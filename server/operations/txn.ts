@@ -14,27 +14,22 @@ import {
 import * as z from "zod";
 import { ExactNumber } from "../json/raw_json.ts";
 import { storedValueOf } from "../json/stored_value.ts";
-import {
-  bound,
-  choice,
-  flag,
-  int64,
-  integer,
-  key,
-  leaseId,
-  refuse,
-  rule,
-  ttlSeconds,
-} from "./fields.ts";
+import { choice, flag, int64, integer, key, leaseId, refuse, rule, ttlSeconds } from "./fields.ts";
+import { RANGE as PREFIX_OR_BOUNDS } from "./keys.ts";
 import type { Parsed } from "./operation.ts";
 
 const OBJECT = rule("must be an object");
 
+/** The descriptions of the three parts of a transaction, which a nested transaction has too. */
+const PARTS = {
+  compare: { description: "The comparisons that decide whether `success` or `failure` runs." },
+  success: { description: "The operations to run if all comparisons hold, or there are none." },
+  failure: { description: "The operations to run if any comparison does not hold." },
+};
+
 const RANGE = {
   key: key.optional(),
-  prefix: bound.optional(),
-  start: bound.optional(),
-  end: bound.optional(),
+  ...PREFIX_OR_BOUNDS,
 };
 
 /**
@@ -55,7 +50,9 @@ function rangeOf(fields: Parsed<typeof RANGE>, context: z.core.$RefinementCtx): 
   return { start: start ?? KEY_FIRST, end: end ?? null };
 }
 
-const base64 = choice(["base64"]).optional();
+const base64 = choice(["base64"]).optional().meta({
+  description: "Set this if `value` is binary data in base64.",
+});
 
 /** Converts a value, or refuses it. */
 function storedOf(
@@ -84,25 +81,30 @@ export function leaseOptionOf(
   return ttl === undefined ? {} : { ttlMs: ttl * 1_000 };
 }
 
-const relation = choice(["=", "!=", "<", ">"]).optional();
+const relation = choice(["=", "!=", "<", ">"]).optional().meta({
+  description: "How the target must relate to `value`; by default `=`.",
+});
 
 const compare: z.ZodType<Compare> = z.discriminatedUnion("target", [
   z.strictObject({
     ...RANGE,
-    target: z.literal("value"),
+    target: z.literal("value").meta({ description: "Compares the stored value." }),
     result: relation,
-    value: z.unknown(),
+    value: z.unknown().meta({ description: "The value to compare with, byte by byte." }),
     encoding: base64,
   }, OBJECT),
   z.strictObject({
     ...RANGE,
-    target: z.enum(["version", "create", "mod", "lease", "count"]),
+    target: z.enum(["version", "create", "mod", "lease", "count"]).meta({
+      description:
+        "Compares `version`, `createRevision`, `modRevision`, the lease id, or the number of keys.",
+    }),
     result: relation,
     // Fields of this name keep numbers as text, and 1.0 is the integer 1.
     value: z.preprocess(
       (given) => given instanceof ExactNumber ? Number(given.source) : given,
       integer(0),
-    ),
+    ).meta({ description: "The number to compare with. For a missing key, every target is 0." }),
   }, OBJECT),
 ], { error: (issue) => compareRule(issue.input) }).transform((fields, context): Compare => {
   const range = rangeOf(fields, context);
@@ -134,7 +136,7 @@ export function incrementOf(fields: Parsed<typeof INCREMENT>): IncrementOperatio
   return { kind: "increment", key: of, delta, ...bounds };
 }
 
-const prevKv = flag.optional();
+const prevKv = flag.optional().meta({ description: "Whether to return the previous value." });
 
 const get = z.strictObject({ key }, OBJECT).transform(
   (fields): Operation => ({ kind: "get", key: fields.key }),
@@ -142,11 +144,11 @@ const get = z.strictObject({ key }, OBJECT).transform(
 
 const put = z.strictObject({
   key,
-  value: z.unknown(),
+  value: z.unknown().meta({ description: "Any JSON; bytes as base64, with `encoding`." }),
   encoding: base64,
   prevKv,
-  lease: leaseId.optional(),
-  ttl: ttlSeconds.optional(),
+  lease: leaseId.optional().meta({ description: "The lease with which the key expires." }),
+  ttl: ttlSeconds.optional().meta({ description: "The time to live of the key, in seconds." }),
 }, OBJECT).transform((fields, context): Operation => {
   const { value, encoding } = storedOf(fields, context);
   const lease = leaseOptionOf(fields) ??
@@ -165,10 +167,14 @@ const remove = z.strictObject({ ...RANGE, prevKv }, OBJECT).transform(
 
 const range = z.strictObject({
   ...RANGE,
-  limit: integer(1, LIMITS.listItemsMax).optional(),
-  order: choice(["asc", "desc"]).optional(),
-  keysOnly: flag.optional(),
-  countOnly: flag.optional(),
+  limit: integer(1, LIMITS.listItemsMax).optional().meta({
+    description: "The maximum number of keys to return; by default 100.",
+  }),
+  order: choice(["asc", "desc"]).optional().meta({
+    description: "The order of the keys, by their bytes.",
+  }),
+  keysOnly: flag.optional().meta({ description: "Whether to omit the values." }),
+  countOnly: flag.optional().meta({ description: "Whether to return only the number of keys." }),
 }, OBJECT).transform((fields, context): Operation => ({
   kind: "range",
   ...rangeOf(fields, context),
@@ -197,9 +203,9 @@ const nested: z.ZodType<TxnRequest> = z.unknown().transform((given, context): Tx
   override: {
     type: "object",
     properties: {
-      compare: { type: "array", items: { $ref: "#/$defs/Compare" } },
-      success: { $ref: "#/$defs/Operations" },
-      failure: { $ref: "#/$defs/Operations" },
+      compare: { type: "array", items: { $ref: "#/$defs/Compare" }, ...PARTS.compare },
+      success: { $ref: "#/$defs/Operations", ...PARTS.success },
+      failure: { $ref: "#/$defs/Operations", ...PARTS.failure },
     },
     additionalProperties: false,
   },
@@ -208,12 +214,12 @@ const nested: z.ZodType<TxnRequest> = z.unknown().transform((given, context): Tx
 const ONE_OF = "must have exactly one of the fields get, put, delete, range, increment, txn";
 
 const operation: z.ZodType<Operation> = z.strictObject({
-  get: get.optional(),
-  put: put.optional(),
-  delete: remove.optional(),
-  range: range.optional(),
-  increment: increment.optional(),
-  txn: nested.optional(),
+  get: get.optional().meta({ description: "Reads a key." }),
+  put: put.optional().meta({ description: "Sets the value of a key." }),
+  delete: remove.optional().meta({ description: "Deletes a key, or the keys of a range." }),
+  range: range.optional().meta({ description: "Reads the keys of a range." }),
+  increment: increment.optional().meta({ description: "Adds to a 64-bit integer." }),
+  txn: nested.optional().meta({ description: "Runs a nested transaction." }),
 }, OBJECT).transform((fields, context): Operation => {
   const { get, put, delete: removed, range, increment, txn } = fields;
   const nested: Operation | undefined = txn && { kind: "commit", ...txn };
@@ -264,9 +270,9 @@ export const TXN: {
   readonly success: z.ZodType<Operation[] | undefined>;
   readonly failure: z.ZodType<Operation[] | undefined>;
 } = {
-  compare: bounded(compare).optional(),
-  success: operations.optional(),
-  failure: operations.optional(),
+  compare: bounded(compare).optional().meta(PARTS.compare),
+  success: operations.optional().meta(PARTS.success),
+  failure: operations.optional().meta(PARTS.failure),
 };
 
 const wholeTxn = z.strictObject(TXN, OBJECT);
