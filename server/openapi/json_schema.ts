@@ -1,38 +1,26 @@
 // Converts the shapes of the table, and the schemas of zod, into JSON Schema.
 
-import { parseShape, type Shape } from "@raftkv/core/api";
+import { parseShape, type Shape, SHAPES } from "@raftkv/core/api";
 import * as z from "zod";
+import { FIELD_DESCRIPTIONS } from "./field_descriptions.ts";
 
 /** A JSON schema. */
 export interface Schema {
   readonly [keyword: string]: unknown;
 }
 
-/** The meaning of the fields that mean the same in all responses. */
-const GLOSSARY: Readonly<Record<string, string>> = {
-  revision: "The revision that the response reflects.",
-  createRevision: "The revision at which the key was created.",
-  modRevision: "The revision of the key's last change.",
-  encoding: "Present if the value is bytes, which are shown in base64.",
-  lease: "The id of a lease.",
-  ttl: "The remaining time to live, in seconds.",
-  prevKv: "The previous value, if `prevKv` was given.",
-  prevKvs: "The previous values, if `prevKv` was given.",
-  responses: "The result of each operation, under the operation's name.",
-  changes: "Keys with their `modRevision` before and after; 0 where the key does not exist.",
-  reachable: "Whether the member responded in time.",
-  joint: "Whether a change of the members is in progress.",
-  clockSkewMs: "How far the member's clock is ahead of this node's.",
-  quotaFull: "Whether the store has reached its memory quota.",
-  shortOfRoom: "Whether the disk of this node is nearly full.",
-};
-
 /**
- * Converts a shape.
+ * Converts a shape of the table of operations into a JSON schema.
  *
- * @param schemas Receives the schemas that have a name.
+ * @param schemas Receives the schema of each named shape that the result refers to.
+ * @param options `path` is the place of the shape in the table, such as `status.response`. Without
+ *   it, the fields that the shape declares itself get no descriptions.
  */
-export function schemaOfShape(shape: Shape, schemas: Record<string, Schema>): Schema {
+export function schemaOfShape(
+  shape: Shape,
+  schemas: Record<string, Schema>,
+  { path = "" }: { readonly path?: string } = {},
+): Schema {
   const convert = (part: Shape) => schemaOfShape(part, schemas);
   const parsed = parseShape(shape);
   switch (parsed.kind) {
@@ -49,21 +37,36 @@ export function schemaOfShape(shape: Shape, schemas: Record<string, Schema>): Sc
       if (schemas[parsed.name] === undefined) {
         // The name is taken first, since a shape may contain itself.
         schemas[parsed.name] = {};
-        schemas[parsed.name] = convert(parsed.shape);
+        schemas[parsed.name] = schemaOfShape(parsed.shape, schemas, { path: parsed.name });
       }
       return { $ref: `#/components/schemas/${parsed.name}` };
     case "object":
       return {
         type: "object",
         properties: Object.fromEntries(
-          parsed.fields.map((
-            { name, shape },
-          ) => [name, { ...convert(shape), description: GLOSSARY[name] }]),
+          parsed.fields.map(({ name, shape: value }) => [
+            name,
+            { ...convert(value), description: descriptionOf(name, { shape, path }) },
+          ]),
         ),
         required: parsed.fields.filter(({ isOptional }) => !isOptional).map(({ name }) => name),
         additionalProperties: false,
       };
   }
+}
+
+/**
+ * Returns the description of a field of the shape at `path` in the table. A field that the shape
+ * includes with `"..."` has the description of the included shape, unless the shape overrides it.
+ */
+export function descriptionOf(
+  field: string,
+  { shape, path }: { readonly shape: Shape; readonly path: string },
+): string | undefined {
+  const included = typeof shape === "string" ? shape : shape["..."];
+  return FIELD_DESCRIPTIONS[`${path}.${field}`] ?? included?.split(" & ")
+    .map((name) => descriptionOf(field, { shape: SHAPES[name as keyof typeof SHAPES], path: name }))
+    .find((text) => text !== undefined);
 }
 
 /**

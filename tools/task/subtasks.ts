@@ -40,7 +40,10 @@ export const SUBTASKS = {
       "Replace the stand-ins for @std by JSR's packages, in deno.json and deno.lock",
       "run -A tools/real_std.ts",
     ],
-    reference: ["Generate docs/reference.md", "run -A tools/reference.ts"],
+    reference: [
+      "Generate docs/reference.md and the field descriptions of /openapi.json",
+      "run -A tools/reference.ts",
+    ],
   },
   stress: {
     endurance: ["Use every interface at once under faults", "run -A tests/endurance/stress.ts"],

@@ -24,7 +24,7 @@ export const ACCESS_OPERATIONS = {
     query: "Timed",
     response: {
       "...": "AuthSettings",
-      /** The token of the request; null if it has no valid one. */
+      /** The access token that the request was sent with; null if it had no valid token. */
       token: "Token | null",
     },
   },
@@ -45,7 +45,10 @@ export const ACCESS_OPERATIONS = {
     subject: "Access",
     permission: "tokens",
     query: "Timed",
-    response: { roles: "Role[]" },
+    response: {
+      /** All roles, including the built-in role `root`. */
+      roles: "Role[]",
+    },
   },
   putRole: {
     summary: "Creates or replaces a role.",
@@ -73,7 +76,10 @@ export const ACCESS_OPERATIONS = {
     subject: "Access",
     permission: "tokens",
     query: "Timed",
-    response: { tokens: "Token[]" },
+    response: {
+      /** The access tokens that the cluster stores, without their secrets. */
+      tokens: "Token[]",
+    },
   },
   createToken: {
     summary: "Creates a token, and returns its secret this once.",
@@ -85,7 +91,7 @@ export const ACCESS_OPERATIONS = {
     body: { name: "string", roles: "string[]", ttl: "integer?" },
     response: {
       "...": "Token & Revision",
-      /** The secret. No other response has it. */
+      /** The secret that clients send as their bearer token. No later response contains it. */
       token: "string",
     },
   },
@@ -125,9 +131,9 @@ export const ACCESS_OPERATIONS = {
     permission: "audit",
     query: { "...": "Key & Timed" },
     response: {
-      /** The revision of the key's last change. */
+      /** The revision at which the key was last written. */
       modRevision: "integer",
-      /** The origin of that change; null if the audit was off. */
+      /** Who made that write, when and from where; null if auditing was off at the time. */
       author: "Author | null",
     },
   },
@@ -137,42 +143,42 @@ export const ACCESS_OPERATIONS = {
 export const ACCESS_SHAPES = {
   Right: "'members' | 'snapshots' | 'compaction' | 'tokens' | 'metrics' | 'audit'",
   Permissions: {
-    /** The prefixes of the keys that it may read; an empty one stands for all keys. */
+    /** The prefixes of the keys that may be read; an empty string stands for all keys. */
     read: "string[]",
-    /** The prefixes of the keys that it may write. */
+    /** The prefixes of the keys that may be written; an empty string stands for all keys. */
     write: "string[]",
-    /** Its rights to operate the cluster. */
+    /** The administrative rights that are granted, such as `members` to change the membership. */
     rights: "Right[]",
   },
   Role: {
     "...": "Permissions",
-    /** Its name. */
+    /** The name of the role. */
     name: "string",
   },
   Token: {
-    /** Its name. */
+    /** The name of the access token, which is not secret. */
     name: "string",
-    /** The names of its roles. */
+    /** The names of the roles that the token has. */
     roles: "string[]",
-    /** The time at which it expires (RFC 3339); null if it does not. */
+    /** When the token expires (RFC 3339); null if it never does. */
     expires: "string | null",
-    /** The common name of the certificates that have it; left out if it has a secret. */
+    /** Client certificates with this common name act as the token; absent if it has a secret. */
     commonName: "string?",
   },
   AuthSettings: {
-    /** Whether requests need a token. */
+    /** Whether authentication is on, so that requests need an access token. */
     enabled: "boolean",
-    /** Whether nodes record who changes what. */
+    /** Whether auditing is on, so that nodes record who makes each change. */
     audit: "boolean",
   },
   Author: {
-    /** The leader's time (RFC 3339). */
+    /** When the change was made, by the leader's clock (RFC 3339). */
     time: "string",
-    /** The name of the token; empty without one. */
+    /** The name of the access token that made the change; empty if the request had none. */
     token: "string",
     /** The IP address of the client; empty for a program that embeds the node. */
     address: "string",
-    /** The id of the request; empty without one. */
+    /** The id of the request that made the change; empty if the request had none. */
     requestId: "string",
   },
 } as const;

@@ -10,19 +10,19 @@ export const CLUSTER_OPERATIONS = {
     permission: "token",
     response: {
       "...": "Revision",
-      /** The first readable revision, or 0 if all are readable. */
+      /** The oldest revision that can still be read; 0 if nothing has been compacted. */
       compactRevision: "integer",
       /** The node's wall clock, in milliseconds since 1970. */
       timeMs: "integer",
-      /** The time since the node last applied an entry. */
+      /** The number of milliseconds since the node last applied a log entry. */
       idleMs: "integer",
-      /** The union of the caller's roles; everything if the cluster requires no token. */
+      /** The combined permissions of the caller's roles; everything if authentication is off. */
       permissions: "Permissions",
-      /** The name of the caller's token; left out if the cluster requires none. */
+      /** The name of the caller's access token; absent if authentication is off. */
       tokenName: "string?",
-      /** The latest events since the node started, oldest first. */
+      /** The latest events since the node started (at most 100), oldest first. */
       events: "Event[]",
-      /** The room of the history; left out while the node does not know the leader's limits. */
+      /** The limits and memory use of the history; absent until the leader's limits are known. */
       history: "HistoryRoom?",
     },
   },
@@ -33,7 +33,7 @@ export const CLUSTER_OPERATIONS = {
     subject: "Cluster",
     permission: "metrics",
     response: {
-      /** The latest samples, oldest first. */
+      /** One sample for about every two seconds of the last five minutes, oldest first. */
       samples: "Sample[]",
     },
   },
@@ -44,9 +44,9 @@ export const CLUSTER_OPERATIONS = {
     subject: "Cluster",
     permission: "tokens",
     response: {
-      /** The responding node. */
+      /** The id of the responding node. */
       nodeId: "string",
-      /** The 50 first clients by each figure, sorted by requests; then the sum of any others. */
+      /** The top 50 clients by each measure, sorted by request rate; then one row for any others. */
       clients: "ClientLoad[]",
     },
   },
@@ -58,31 +58,31 @@ export const CLUSTER_OPERATIONS = {
     permission: "token",
     query: "Timed",
     response: {
-      /** The cluster's id, the same for all its nodes. */
+      /** The id of the cluster, which is the same on all its nodes. */
       clusterId: "string",
-      /** The id that no other store has, not even one with the same settings; from cluster version 6 on. */
+      /** An id that even identically configured stores do not share; from cluster version 6 on. */
       storeId: "string?",
-      /** The responding node. */
+      /** The id of the responding node. */
       nodeId: "string",
-      /** The leader that it follows, or null if it knows none. */
+      /** The id of the leader that the responding node follows; null if it knows of none. */
       leaderId: "string | null",
-      /** Its current term. */
+      /** The current term of the responding node. */
       term: "integer",
-      /** All members, including the responding node. */
+      /** The status of every member, including the responding node. */
       nodes: "NodeStatus[]",
-      /** The version of the data, which decides the releases that can be members. */
+      /** The version of the replicated state. Releases that do not know it cannot be members. */
       clusterVersion: "integer?",
-      /** The version of a program's own state machine, if the cluster replicates one. */
+      /** The version of the custom state machine, if the cluster replicates one. */
       machineVersion: "integer?",
-      /** The memory of the responding node's store; nodes of earlier releases leave it out. */
+      /** The memory use and quota of the responding node's store; earlier releases omit it. */
       memory: "Memory?",
-      /** Whether the responding node's disk is full; left out if it is not. */
+      /** True if the responding node's disk is full or nearly full; absent otherwise. */
       shortOfRoom: "boolean?",
-      /** The scheduled backups; left out if no connected member has `--backup-dir`. */
+      /** The state of scheduled backups; absent if no connected member has `--backup-dir`. */
       backups: "Backups?",
-      /** The beginnings of the responding node's troubles; left out if it has none of them. */
+      /** When each current problem of the responding node started; absent if there is none. */
       since: "Onsets?",
-      /** The tokens in the last tenth of their life, and in its last week; left out if there are none. */
+      /** Tokens with at most a tenth of their lifetime and at most a week left; absent if none. */
       expiringTokens: "ExpiringTokens?",
     },
   },
@@ -113,7 +113,7 @@ export const CLUSTER_OPERATIONS = {
     permission: "members",
     query: "Timed",
     body: {
-      /** The id of the next leader; if not given, the nearest voter that keeps up. */
+      /** The id of the new leader; by default the nearest voter whose log is up to date. */
       member: "string?",
     },
     response: "Leader",
@@ -135,19 +135,19 @@ export const CLUSTER_OPERATIONS = {
     permission: "members",
     query: "Timed",
     body: {
-      /** Nodes to add; each starts as a learner. */
+      /** The nodes to add. Each starts as a learner. */
       add: "NewMember[]?",
-      /** Members whose roles go to new nodes: a voter leaves once that has caught up, a learner at once. */
+      /** Members to replace. A voter leaves once its successor has caught up, a learner at once. */
       replace: "MemberUrl[]?",
-      /** Ids of members to remove. */
+      /** The ids of the members to remove. */
       remove: "string[]?",
-      /** Ids of learners that become voters. */
+      /** The ids of the learners to make voters. */
       promote: "string[]?",
-      /** Members whose URL changes. */
+      /** The members whose URL changes, each with its new URL. */
       move: "MemberUrl[]?",
-      /** A node that lost its data directory, and replaces its former self; allows no other field. */
+      /** A node that lost its data directory and rejoins under a new id. Allows no other field. */
       heal: "EmptyMember?",
-      /** Refuses the change unless the current configuration has this log index. */
+      /** If given, the change is refused unless the current configuration has this log index. */
       expectedIndex: "integer?",
     },
     response: "Members",
@@ -161,27 +161,27 @@ export const CLUSTER_OPERATIONS = {
     isLocal: true,
     isHttpOnly: true,
     response: {
-      /** `ok` if the node can serve requests. */
+      /** `ok` if the node can serve requests; otherwise `unavailable`, with HTTP status 503. */
       status: "'ok' | 'unavailable'",
-      /** The responding node. */
+      /** The id of the responding node. */
       nodeId: "string",
-      /** The cluster it belongs to; nodes of earlier releases leave it out. */
+      /** The id of the node's cluster; absent while the node is joining, and in earlier releases. */
       clusterId: "string?",
-      /** The id of its store, once the node knows one. */
+      /** The id of the node's store; absent until the node knows it. */
       storeId: "string?",
-      /** Its role in its term. */
+      /** The node's Raft role in its current term. */
       role: "RaftRole",
-      /** The leader that it follows, or null if it knows none. */
+      /** The id of the leader that the node follows; null if it knows of none. */
       leaderId: "string | null",
-      /** The reason of `unavailable`; `disk_stalled` or `no_commits` if a disk hangs. */
+      /** Why the node is unavailable, such as `no_leader`, `disk_stalled` or `no_commits`. */
       reason: "string?",
-      /** With the reason `joining`: what the node waits for, once it has logged that. */
+      /** If `reason` is `joining`: what keeps the node from joining, once it has logged that. */
       problem: "string?",
-      /** Whether its disk is full: it may refuse writes. Left out if it is not. */
+      /** True if the node's disk is full or nearly so, and writes may be refused; else absent. */
       shortOfRoom: "boolean?",
-      /** Whether the store has reached its memory quota and refuses to grow. Left out if not. */
+      /** True if the store has reached its memory quota and refuses to grow; absent otherwise. */
       quotaFull: "boolean?",
-      /** The status as etcd's clients read it: `true` or `false`. */
+      /** The same as `status`, in the form that etcd's clients read: the string `true` or `false`. */
       health: "string?",
     },
     statuses: {
@@ -223,285 +223,312 @@ export const CLUSTER_OPERATIONS = {
 export const CLUSTER_SHAPES = {
   RaftRole: "'follower' | 'pre_candidate' | 'candidate' | 'leader' | 'learner'",
   Leader: {
-    /** The leader's id. */
+    /** The member id of the leader. */
     id: "string",
-    /** Its base URL. */
+    /** The base URL of the leader. */
     url: "string",
-    /** The term in which it leads. */
+    /** The term in which this member is the leader. */
     term: "integer",
   },
   Member: {
-    /** Its id, which is never given to another node. */
+    /** The id of the member, which is never reused for another node. */
     id: "string",
-    /** Its base URL. */
+    /** The base URL of the member. */
     url: "string",
     // A learner receives the log and has no vote. Raft's candidate is a role in `NodeStatus`.
-    /** A `candidate` votes once it has caught up, and a `leaving` voter until the change commits. */
+    /** A `candidate` is a learner to be promoted. A `leaving` voter votes until a change commits. */
     role: "'voter' | 'candidate' | 'learner' | 'leaving'",
-    /** The member that a `candidate` replaces: it is removed when the candidate becomes a voter. */
+    /** For a `candidate`: the id of the member that is removed when the candidate is promoted. */
     replaces: "string?",
-    /** The id of its data directory; left out until the node has joined the cluster. */
+    /** The id of the member's data directory; absent until the node has joined the cluster. */
     incarnation: "string?",
-    /** A learner's need: a `connection` from the leader to its URL, the `log`, or a larger `quota`. */
+    /** What a learner needs to vote: a `connection` from the leader, the `log` or a larger `quota`. */
     waitsFor: "'connection' | 'log' | 'quota'?",
   },
   Members: {
-    /** The cluster's id, the same for all its nodes. */
+    /** The id of the cluster, which is the same on all its nodes. */
     clusterId: "string",
-    /** The id of the store, once the node knows one. */
+    /** The id of the store; absent until the responding node knows it. */
     storeId: "string?",
-    /** The leader that the responding node follows, or null if it knows none. */
+    /** The id of the leader that the responding node follows; null if it knows of none. */
     leaderId: "string | null",
     /** The log index of this configuration. Pass it as `expectedIndex` with a change. */
     index: "integer",
-    /** Whether the configuration is joint: a change is in progress and needs old and new voters. */
+    /** Whether a change is in joint consensus, which needs majorities of the old and new voters. */
     joint: "boolean",
     /** Whether the responding node knows that the configuration is committed. */
     committed: "boolean",
-    /** All members, in order of their ids. */
+    /** All members, sorted by id. */
     members: "Member[]",
   },
   NewMember: {
-    /** The base URL that it will have. */
+    /** The base URL at which the other members will reach the new node. */
     url: "string",
-    /** Whether it becomes a voter as soon as it has caught up; true if not given. */
+    /** Whether the node is promoted to voter as soon as it has caught up; true by default. */
     voter: "boolean?",
   },
   EmptyMember: {
-    /** Its base URL. */
+    /** The base URL of the node that lost its data directory. */
     url: "string",
-    /** The name that its new id begins with; if not given, that of the member at this URL. */
+    /** The name that the node's new id starts with; by default that of the member at `url`. */
     name: "string?",
-    /** The id of its process. The request is refused unless that process answers at the URL. */
+    /** The id of the node's process. The request is refused unless that process responds at `url`. */
     run: "string?",
   },
   MemberUrl: {
-    /** The member's id. */
+    /** The id of the member to replace or move. */
     id: "string",
-    /** The base URL of the new node, or of the member from now on. */
+    /** For `replace`, the base URL of the successor; for `move`, the member's new base URL. */
     url: "string",
   },
   NodeStatus: {
-    /** The node's id. */
+    /** The member id of the node. */
     id: "string",
-    /** Its base URL. */
+    /** The base URL of the node. */
     url: "string",
-    /** Whether it responded in time. If not, the fields about its state are left out. */
+    /** Whether the node responded in time. If not, the fields about its state are absent. */
     reachable: "boolean",
-    /** The time since which the responding node has had no link to it, if it did not respond. */
+    /** For an unreachable node: since when the responding node has had no connection to it. */
     silentSince: "Onset?",
-    /** Its role in its term. */
+    /** The node's Raft role in its current term. */
     role: "RaftRole?",
-    /** Its current term. */
+    /** The node's current term. */
     term: "integer?",
-    /** The leader that it follows, or null if it knows none. */
+    /** The id of the leader that the node follows; null if it knows of none. */
     leaderId: "string | null?",
-    /** The index of the last entry in its log. */
+    /** The index of the last entry in the node's log. */
     lastIndex: "integer?",
-    /** The index of the last entry that it knows to be committed. */
+    /** The index of the last log entry that the node knows to be committed. */
     commitIndex: "integer?",
-    /** The index of the last entry that it has applied. */
+    /** The index of the last log entry that the node has applied. */
     appliedIndex: "integer?",
-    /** The index of the last entry in its snapshot. */
+    /** The index of the last log entry that the node's snapshot covers. */
     snapshotIndex: "integer?",
-    /** The revision of its store. */
+    /** The current revision of the node's store. */
     revision: "integer?",
-    /** The newest cluster version that it agrees to; left out if its release does not say. */
+    /** The highest cluster version that the node accepts; absent if it has not reported one. */
     clusterVersionMax: "integer?",
-    /** The newest version of a program's own state machine that it declares. */
+    /** The highest version of the custom state machine that the node's program declares. */
     machineVersionMax: "integer?",
-    /** The least by which its clock is ahead of the responding node's; negative if it is behind. */
+    /** At least how far the node's clock is ahead of the responding node's; negative if behind. */
     clockSkewMs: "integer?",
-    /** Its memory quota; left out if it has none, or its release does not say. */
+    /** The node's own memory quota; absent if it has none, or has not reported it. */
     quotaBytes: "integer?",
-    /** Its need as a learner, as in the list of members. */
+    /** What a learner needs to vote: a `connection` from the leader, the `log` or a larger `quota`. */
     waitsFor: "'connection' | 'log' | 'quota'?",
-    /** Its machine; left out until it has reported that, and by earlier releases. */
+    /** The state of the node's machine; absent until it is reported, and in earlier releases. */
     host: "Host?",
   },
   Onsets: {
-    /** The time since which it has known no leader. */
+    /** Since when the responding node has known no leader; absent if it knows one. */
     leaderless: "Onset?",
-    /** The time since which the `level` of its memory has been `high`, or `full`. */
+    /** Since when `memory.level` has been at its current `high` or `full`; absent if it is `ok`. */
     memory: "Onset?",
-    /** The time since which its disk has been full. */
+    /** Since when the responding node's disk has been full or nearly full; absent if it is not. */
     shortOfRoom: "Onset?",
   },
   Memory: {
-    /** The memory of everything that the store keeps. */
+    /** The memory that the store uses for keys, history, cached replies, leases, roles and tokens. */
     usedBytes: "integer",
-    /** The part of it that compaction can free. */
+    /** The part of `usedBytes` that is history, which compaction can free. */
     historyBytes: "integer",
-    /** The part of it that leases take; nodes of earlier releases leave it out. */
+    /** The part of `usedBytes` that leases use; earlier releases omit it. */
     leaseBytes: "integer?",
-    /** The smallest quota of the members, without learners that wait for a larger one. */
+    /** The quota in effect: the smallest of any member, ignoring learners that need a larger one. */
     quotaBytes: "integer",
-    /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
+    /** `high` once usage without history reaches 80% of the quota; `full` if growth is refused. */
     level: "'ok' | 'high' | 'full'",
   },
   Retention: {
-    /** The age at which history is compacted. */
+    /** The age in milliseconds at which old revisions are compacted. */
     ageMsMax: "integer",
-    /** The most revisions. */
+    /** The number of revisions to keep in the history. Older ones are compacted. */
     revisionsMax: "integer",
-    /** The most memory; the quota may allow less. It is 0 while the disk is full. */
+    /** The memory limit of the history; the quota may allow less. It is 0 while the disk is full. */
     bytesMax: "integer",
   },
   HistoryRoom: {
-    /** The limits of the leader. */
+    /** The limits on the history that are configured on the leader. */
     retention: "Retention",
-    /** The memory of the node's store. */
+    /** The memory use and quota of the responding node's store. */
     memory: "Memory",
-    /** Whether the history is too large or too long, so that the leader compacts it. */
+    /** Whether the history uses too much memory or has too many revisions, and will be compacted. */
     isOverLimit: "boolean",
   },
   Host: {
-    /** Its wall clock, in milliseconds since 1970. */
+    /** The node's wall clock when it made this report, in milliseconds since 1970. */
     timeMs: "integer",
-    /** Its `--backup-dir`; left out without one, and until the node has reached a majority. */
+    /** The state of the node's `--backup-dir`; absent without one, or until it reaches a majority. */
     backups: "BackupDirectory?",
-    /** The certificate of the node's chain that expires first; left out without TLS. */
+    /** The certificate in the node's chain that expires first; absent without TLS. */
     certificate: "CertificateExpiry?",
-    /** The credentials whose files the node cannot use, so that it keeps the old ones. */
+    /** The credentials, such as `secret`, whose new files are unusable, so the old ones stay in use. */
     unusable: "string[]",
-    /** The faults of the credentials that the node uses, each with its cause. */
+    /** Problems with the certificates or secret in use, for which others may reject them. */
     faults: "string[]",
-    /** Whether other machines can reach the port. */
+    /** Whether the node listens on more than loopback, so that other machines can reach it. */
     isReachable: "boolean",
-    /** The protections that are off although other machines can reach the port. */
+    /** Which of authentication (`tokens`) and `tls` are not required; empty unless `isReachable`. */
     lacks: "Protection[]",
-    /** Whether its disk is full. */
+    /** Whether the node's disk is full or nearly full. */
     shortOfRoom: "boolean",
-    /** Its disk as last measured; left out before that, and without a data directory. */
+    /** The latest measurement of disk space; absent before the first, or without a data directory. */
     disk: "Disk?",
-    /** The memory of its process; left out by earlier releases. */
+    /** The memory use and limits of the node's process; earlier releases omit it. */
     process: "ProcessMemory?",
-    /** The typical time of a sync in the last five minutes; left out after few syncs. */
+    /** The median duration of log syncs over the last five minutes; absent if there were too few. */
     syncMs: "number?",
-    /** The time for which a sync has been pending; left out below five seconds. */
+    /** How long the node has been waiting for a disk sync; absent below five seconds. */
     pendingSyncMs: "integer?",
-    /** The time for which it has led with waiting entries, and committed none; left out below five seconds. */
+    /** How long this leader has had pending entries and committed none; absent below five seconds. */
     pendingCommitMs: "integer?",
-    /** Its connected followers that lack entries and have stored none for five seconds; left out without any. */
+    /** Connected followers that are behind and have stored nothing for five seconds; absent if none. */
     stalledFollowers: "StalledFollower[]?",
-    /** The quota that fits its memory; left out unless it keeps a larger one for the store. */
+    /** The quota that fits the node's memory. Present only if the store's size forces a larger one. */
     fittingQuotaBytes: "integer?",
-    /** The history that it keeps when it leads; left out by earlier releases. */
+    /** The limits on the history that this node applies as leader; earlier releases omit it. */
     retention: "Retention?",
-    /** The state of a program's machine that it cannot save; left out if it can. */
+    /** Why the node cannot save the state of its custom state machine; absent if it can. */
     unsavedState: "UnsavedState?",
-    /** The members whose contents it has seen to differ; left out if there are none. */
+    /** Present if the node has seen that the members' stores have different contents. */
     difference: "ContentDifference?",
   },
   StalledFollower: {
-    /** The follower's id. */
+    /** The member id of the follower. */
     id: "string",
-    /** The time for which it has not advanced. */
+    /** The number of milliseconds for which the follower has been behind and stored no entry. */
     stalledMs: "integer",
   },
   ContentComparison: {
-    /** The log index at which the members have hashed their contents. */
+    /** The log index at which the members hashed the contents of their stores. */
     index: "integer",
-    /** The members that took part. There is one side if they agree. */
+    /** The members that took part, grouped by equal hashes. There is one group if all agree. */
     sides: "ContentSide[]",
   },
   ContentDifference: {
-    /** The members, grouped by their contents. */
+    /** The members, grouped by equal contents. A group with a majority of the voters comes first. */
     sides: "ContentSide[]",
-    /** Whether the first side is a majority of the voters, so that the others stop. */
+    /** Whether the first group is a majority of the voters. If so, the other members shut down. */
     hasMajority: "boolean",
-    /** The revision at which all members last agreed; left out if they have not since the node's start. */
+    /** The last revision at which all members agreed; absent if none since the node started. */
     agreedRevision: "integer?",
   },
   ContentSide: {
-    /** The ids of members with equal contents. */
+    /** The ids of members whose stores have equal contents. */
     members: "string[]",
   },
   UnsavedState: {
-    /** The cause, with the value or the function of the program. */
+    /** Why saving failed, naming the value or function of the program that caused it. */
     reason: "string",
-    /** Whether the program has lost the state, so that only a replay of the log brings it back. */
+    /** Whether the program has also lost its state, which only replaying the log can restore. */
     isLost: "boolean",
   },
   CertificateExpiry: {
     /** The subject of the certificate. */
     subject: "string",
-    /** The end of its validity, in milliseconds since 1970. */
+    /** When the certificate expires, in milliseconds since 1970. */
     expiresMs: "integer",
   },
   ExpiringTokens: {
-    /** Their number. */
+    /** The number of access tokens that expire soon. */
     count: "integer",
-    /** The time until the first of them expires. */
+    /** The number of milliseconds until the first of these tokens expires. */
     leftMs: "integer",
-    /** The names of the first ten to expire; empty without the right `tokens`. */
+    /** The names of the first ten tokens to expire; empty unless the caller has the right `tokens`. */
     names: "string[]",
   },
   Protection: "'tokens' | 'tls'",
   Disk: {
-    /** The size of the data directory. */
+    /** The total size of the files in the data directory. */
     usedBytes: "integer",
-    /** The space that log and snapshots may need. */
+    /** The disk space that the log and snapshots may need at the store's current size. */
     boundBytes: "integer",
-    /** The free space; left out unless the node has the permission `--allow-sys=statfs`. */
+    /** The free space on the disk; absent unless the node runs with `--allow-sys=statfs`. */
     freeBytes: "integer?",
   },
   ProcessMemory: {
-    /** The resident memory. */
+    /** The resident set size (RSS) of the node's process. */
     residentBytes: "integer",
-    /** The memory that the process may use. */
+    /** The amount of memory that the process may use. */
     residentBytesMax: "integer",
-    /** The used part of V8's heap. */
+    /** The amount of V8's heap that is in use. */
     heapBytes: "integer",
-    /** The limit of that heap. */
+    /** The size limit of V8's heap. */
     heapBytesMax: "integer",
   },
   Sample: {
-    /** The time since the sample was taken. */
+    /** The number of milliseconds since the sample was taken. */
     ageMs: "integer",
-    /** The revisions that the node applied: the writes of the whole cluster. */
+    /** The rate at which the node applied revisions, which is the whole cluster's write rate. */
     revisionsPerSecond: "number",
-    /** The requests that the node answered, without those that only observe it. */
+    /** The rate of requests to this node, ignoring routes that health checks and dashboards poll. */
     requestsPerSecond: "number",
-    /** The mean duration of these requests; null without any. */
+    /** The mean duration of the requests in `requestsPerSecond`; null if there were none. */
     requestMs: "number | null",
-    /** The mean time to write and sync a batch of the log; null without any. */
+    /** The mean time to write and sync one batch of the log; null if there was no batch. */
     fsyncMs: "number | null",
   },
   ClientLoad: {
-    /** A valid `token`, a `certificate` without roles, else an `address`; or the sum of all `others`. */
+    /** What identifies the client: a valid token, else a certificate, else its address; or `others`. */
     kind: "'token' | 'certificate' | 'address' | 'others'",
-    /** The token's name, the common name or the IP address; empty for `others` and without an address. */
+    /** The token's name, certificate's common name or IP address; empty for `others` or no address. */
     name: "string",
-    /** Its requests in the last five to ten seconds, with refused ones and each message of a stream. */
+    /** The request rate over the last 5 to 10 seconds, counting rejections and each stream message. */
     requestsPerSecond: "number",
-    /** Its open connections. */
+    /** The number of connections that the client has open to this node. */
     connections: "integer",
-    /** Its open watches. */
+    /** The number of watches that the client has open on this node. */
     watches: "integer",
   },
-  Probe: { status: "'ok' | 'unavailable'", reason: "string?" },
-  Event: "NodeEvent | MemoryEvent | LeaderEvent | PeerUpEvent | PeerDownEvent",
-  NodeEvent: {
-    kind: "'started' | 'votes' | 'damaged' | 'repaired' | 'short_of_room' | 'has_room'",
-    timeMs: "integer",
-  },
-  MemoryEvent: { kind: "'memory_ok' | 'memory_high' | 'memory_full'", timeMs: "integer" },
-  LeaderEvent: {
-    kind: "'leader_elected' | 'leader_lost'",
-    timeMs: "integer",
-    leaderId: "string",
-    term: "integer",
-    /** The reason why the node has stepped down, such as `no_quorum` or `slow_disk`. */
+  Probe: {
+    /** `ok` if the check passed; otherwise `unavailable`, with HTTP status 503. */
+    status: "'ok' | 'unavailable'",
+    /** Why the check failed, such as `no_leader` or `stopping`; absent if it passed. */
     reason: "string?",
   },
-  PeerUpEvent: { kind: "'peer_up'", timeMs: "integer", peer: "string" },
-  PeerDownEvent: {
-    kind: "'peer_down'",
+  Event: "NodeEvent | MemoryEvent | LeaderEvent | PeerUpEvent | PeerDownEvent",
+  NodeEvent: {
+    /** `votes`: became a voter. `damaged`/`repaired`: corrupt data. `*_room`: disk full or not. */
+    kind: "'started' | 'votes' | 'damaged' | 'repaired' | 'short_of_room' | 'has_room'",
+    /** When the event happened, by the node's wall clock, in milliseconds since 1970. */
     timeMs: "integer",
+  },
+  MemoryEvent: {
+    /** The level that the store's memory use has changed to: normal, near the quota, or full. */
+    kind: "'memory_ok' | 'memory_high' | 'memory_full'",
+    /** When the event happened, by the node's wall clock, in milliseconds since 1970. */
+    timeMs: "integer",
+  },
+  LeaderEvent: {
+    /** `leader_elected`: a leader became known. `leader_lost`: it fell silent or stepped down. */
+    kind: "'leader_elected' | 'leader_lost'",
+    /** When the event happened, by the node's wall clock, in milliseconds since 1970. */
+    timeMs: "integer",
+    /** The id of the leader that was elected or lost. */
+    leaderId: "string",
+    /** The node's term at the time of the event. */
+    term: "integer",
+    /** If the node was the leader itself: why it stepped down, such as `no_quorum` or `slow_disk`. */
+    reason: "string?",
+  },
+  PeerUpEvent: {
+    /** Marks an event in which a connection to a peer was established. */
+    kind: "'peer_up'",
+    /** When the event happened, by the node's wall clock, in milliseconds since 1970. */
+    timeMs: "integer",
+    /** The member id of the peer. */
     peer: "string",
+  },
+  PeerDownEvent: {
+    /** Marks an event in which a connection to a peer broke, was refused or could not be opened. */
+    kind: "'peer_down'",
+    /** When the event happened, by the node's wall clock, in milliseconds since 1970. */
+    timeMs: "integer",
+    /** The member id of the peer. */
+    peer: "string",
+    /** Why the connection ended or could not be opened. */
     reason: "string",
-    /** Whether an attempt to connect has failed, and the failure has not lasted for five seconds. */
+    /** True if an attempt to connect failed, but the failure has not lasted five seconds. */
     isTentative: "boolean?",
   },
 } as const;

@@ -25,7 +25,12 @@ export const KEY_OPERATIONS = {
     permission: "write",
     query: { "...": "Call", prevKv: "boolean?", lease: "digits?", ttl: "integer?" },
     header: { "...": "Conditions & Idempotent" },
-    body: { value: "unknown", encoding: "'base64'?" },
+    body: {
+      /** The value to store: any JSON, or a base64 string if `encoding` is set. */
+      value: "unknown",
+      /** Set this to store binary data, which `value` then holds in base64. */
+      encoding: "'base64'?",
+    },
     response: { "...": "Key & Put & Revision" },
   },
   delete: {
@@ -138,11 +143,11 @@ export const KEY_SHAPES = {
   Idempotent: { idempotencyKey: "string?" },
 
   Onset: {
-    /** The time of the responding node's wall clock, in milliseconds since 1970. */
+    /** The start time by the responding node's wall clock, in milliseconds since 1970. */
     timeMs: "integer",
-    /** The time that has passed since. */
+    /** The number of milliseconds that have passed since the start time. */
     ageMs: "integer",
-    /** Whether the trouble began then. If not, the node first saw it then, and it may be older. */
+    /** Whether the problem began at `timeMs`. If false, the node only noticed it then. */
     isExact: "boolean",
   },
   Revision: {
@@ -150,74 +155,133 @@ export const KEY_SHAPES = {
     revision: "integer",
   },
   Key: {
-    /** The key. */
+    /** The name of the key. */
     key: "string",
   },
   Written: {
     /** The revision at which the key was last created. */
     createRevision: "integer",
-    /** The revision of its last change. */
+    /** The revision at which the key was last written. */
     modRevision: "integer",
-    /** The number of writes since it was created; 1 for a new key. */
+    /** The number of writes to the key since it was created; 1 for a new key. */
     version: "integer",
   },
   Leased: {
-    /** The lease that the key is attached to, if any. The key is deleted when the lease ends. */
+    /** The id of the key's lease, if it has one. The key is deleted when the lease ends. */
     lease: "string?",
   },
   Previous: {
-    /** The previous entry, if the request has `prevKv`; null if there was none. */
+    /** The key's previous entry, or null if it had none. Present only if the request sets `prevKv`. */
     prevKv: "KeyValue | null?",
   },
   KeyOnly: { "...": "Key & Written & Leased" },
   KeyValue: {
     "...": "KeyOnly",
-    /** The value: any JSON; a base64 string if `encoding` says so. */
+    /** The stored value: any JSON, or a base64 string if `encoding` is present. */
     value: "json",
-    /** Present if the value is bytes, which are shown in base64. */
+    /** Present if the stored value is binary, in which case `value` holds it in base64. */
     encoding: "'base64'?",
   },
   ListedKeyValue: "KeyValue | KeyOnly",
   Page: {
     "...": "Revision",
-    /** One page in the order of the keys' bytes. */
+    /** The entries of this page, sorted by the bytes of their keys in the requested `order`. */
     items: "KeyValue[]",
-    /** Pass it as `cursor` for the next page; null after the last. */
+    /** Pass this as `cursor` to read the next page; null on the last page. */
     cursor: "string | null",
   },
-  KeyPage: { "...": "Revision", items: "KeyOnly[]", cursor: "string | null" },
-  Count: { "...": "Revision", count: "integer" },
+  KeyPage: {
+    "...": "Revision",
+    /** The keys of this page without values, sorted by their bytes in the requested `order`. */
+    items: "KeyOnly[]",
+    /** Pass this as `cursor` to read the next page; null on the last page. */
+    cursor: "string | null",
+  },
+  Count: {
+    "...": "Revision",
+    /** The number of keys in the range. */
+    count: "integer",
+  },
 
-  Got: { kv: "KeyValue | null" },
+  Got: {
+    /** The entry that was read; null if the key does not exist. */
+    kv: "KeyValue | null",
+  },
   Put: { "...": "Written & Leased & Previous" },
   Deleted: {
     /** The number of deleted keys. */
     deleted: "integer",
-    /** The deleted entries, if the request has `prevKv`. */
+    /** The deleted entries. Present only if the request sets `prevKv`. */
     prevKvs: "KeyValue[]?",
   },
-  Listed: { items: "ListedKeyValue[]", count: "integer", more: "boolean" },
-  Incremented: { "...": "Written", value: "digits" },
-  TxnResponse: { succeeded: "boolean", responses: "OperationResponse[]" },
+  Listed: {
+    /** The entries that were read: without values for `keysOnly`, and none for `countOnly`. */
+    items: "ListedKeyValue[]",
+    /** The number of keys in the whole range, regardless of `limit`. */
+    count: "integer",
+    /** Whether a limit cut `items` short of the whole range; always false for `countOnly`. */
+    more: "boolean",
+  },
+  Incremented: {
+    "...": "Written",
+    /** The key's value after the increment, as a decimal string because it may need 64 bits. */
+    value: "digits",
+  },
+  TxnResponse: {
+    /** Whether all comparisons held. If so, the `success` operations ran; otherwise `failure`. */
+    succeeded: "boolean",
+    /** The result of each operation that ran, in order. */
+    responses: "OperationResponse[]",
+  },
   OperationResponse: {
+    /** The result, if the operation was a `get`. */
     get: "Got?",
+    /** The result, if the operation was a `put`. */
     put: "Put?",
+    /** The result, if the operation was a `delete`. */
     delete: "Deleted?",
+    /** The result, if the operation was a `range`. */
     range: "Listed?",
+    /** The result, if the operation was an `increment`. */
     increment: "Incremented?",
+    /** The result, if the operation was a nested transaction. */
     txn: "TxnResponse?",
   },
 
   WatchMessage: "WatchEvents | WatchBookmark | WatchCompacted",
-  WatchEvents: { "...": "Revision", type: "'events'", events: "WatchEvent[]" },
-  WatchBookmark: {
+  WatchEvents: {
+    /** `revision`: The revision at which these changes were made. */
     "...": "Revision",
+    /** Marks a watch message that carries the changes of one revision. */
+    type: "'events'",
+    /** The changes that this revision made to the watched keys. */
+    events: "WatchEvent[]",
+  },
+  WatchBookmark: {
+    /** `revision`: The watch has been sent all its events up to this revision. */
+    "...": "Revision",
+    /** Marks a watch message that reports progress, and carries no changes. */
     type: "'bookmark'",
     /** The leader that the node follows; null if it has none, absent if the node does not say. */
     leaderId: "string | null?",
   },
-  WatchCompacted: { type: "'compacted'", compactRevision: "integer" },
+  WatchCompacted: {
+    /** Marks the last message of a watch whose next revision has been compacted. */
+    type: "'compacted'",
+    /** The oldest revision that can still be read. */
+    compactRevision: "integer",
+  },
   WatchEvent: "PutEvent | DeleteEvent",
-  PutEvent: { "...": "Previous", type: "'put'", kv: "KeyValue" },
-  DeleteEvent: { "...": "Key & Previous", type: "'delete'" },
+  PutEvent: {
+    "...": "Previous",
+    /** Marks an event in which a key was created or overwritten. */
+    type: "'put'",
+    /** The entry that was written. */
+    kv: "KeyValue",
+  },
+  DeleteEvent: {
+    "...": "Key & Previous",
+    /** Marks an event in which a key was deleted. */
+    type: "'delete'",
+  },
 } as const;

@@ -20,12 +20,20 @@ export const PROTOCOL_OPERATIONS = {
     subject: "Deno KV",
     permission: "token",
     isHttpOnly: true,
-    body: { supportedVersions: "integer[]" },
+    body: {
+      /** The versions of the KV Connect protocol that the client supports. */
+      supportedVersions: "integer[]",
+    },
     response: {
+      /** The KV Connect version to use: the highest of 1, 2 and 3 that the client supports. */
       version: "integer",
+      /** The UUID of the database, which is the same on all nodes of the cluster. */
       databaseId: "string",
+      /** Where to send reads and writes. The list has one entry, for the responding node. */
       endpoints: "DatabaseEndpoint[]",
+      /** The bearer token for those reads and writes: the one in this request, or else `none`. */
       token: "string",
+      /** When the client must repeat this exchange (RFC 3339): 24 hours after the response. */
       expiresAt: "string",
     },
   },
@@ -74,5 +82,10 @@ export const PROTOCOL_OPERATIONS = {
 
 /** The shapes of these routes. */
 export const PROTOCOL_SHAPES = {
-  DatabaseEndpoint: { url: "string", consistency: "string" },
+  DatabaseEndpoint: {
+    /** The base URL of the database: absolute in protocol version 1, relative in later versions. */
+    url: "string",
+    /** The consistency that the endpoint offers, which is always `strong`. */
+    consistency: "string",
+  },
 } as const;

@@ -11,12 +11,12 @@ export const STORE_OPERATIONS = {
     permission: "read",
     query: {
       "...": "Scan & Paged & Folders",
-      /** Whether each folder has its sizes. The node then reads all their keys. */
+      /** Whether to return the sizes of each folder. The node must then read all keys in them. */
       sizes: "boolean?",
     },
     response: {
       "...": "ScanPage",
-      /** The folders of this page, in order. */
+      /** The folders on this page, sorted by prefix. */
       folders: "Folder[]",
       /** The number of keys with the requested prefix, on all pages and at any depth. */
       count: "integer",
@@ -33,9 +33,9 @@ export const STORE_OPERATIONS = {
       "...": "Revision & Sizes & Earliest",
       /** The number of keys with the requested prefix, at any depth. */
       count: "integer",
-      /** The folders among the `limit` largest children, by `memoryBytes` and largest first. */
+      /** The folders among the `limit` children with the most `memoryBytes`, largest first. */
       folders: "SizedFolder[]",
-      /** The keys among them, in the same order. */
+      /** The keys among the `limit` children with the most `memoryBytes`, largest first. */
       items: "SizedKey[]",
     },
   },
@@ -47,11 +47,11 @@ export const STORE_OPERATIONS = {
     permission: "read",
     query: {
       "...": "Scan & Paged",
-      /** The string to find, by bytes. Deno KV data is also searched as people see it. */
+      /** The string to find, compared by bytes. Deno KV data is also searched in decoded form. */
       contains: "string",
       /** Whether to search the values too. */
       values: "boolean?",
-      /** Whether a match in a key may begin in the prefix, so that a key's full name finds it. */
+      /** Whether a match may start inside `prefix`, so that a search for a full key finds it. */
       wholeKey: "boolean?",
       /** Whether to ignore the case of Latin, Greek and Cyrillic letters. */
       ignoreCase: "boolean?",
@@ -67,9 +67,9 @@ export const STORE_OPERATIONS = {
     query: "Scan",
     response: {
       "...": "Revision",
-      /** The difference that each revision made, newest first. */
+      /** The changes that each revision made below the prefix, newest revision first. */
       revisions: "Diff[]",
-      /** The `revision` of the next page; null on the last. */
+      /** Pass this as `revision` to read the next (older) page; null on the last page. */
       next: "integer | null",
     },
   },
@@ -81,7 +81,7 @@ export const STORE_OPERATIONS = {
     permission: "read",
     query: {
       "...": "Scan",
-      /** The earlier revision. */
+      /** The earlier of the two revisions to compare. */
       from: "integer",
     },
     response: "Diff",
@@ -95,11 +95,11 @@ export const STORE_OPERATIONS = {
     query: { "...": "Read", key: "string", revision: "integer?", limit: "integer?" },
     response: {
       "...": "Revision",
-      /** The changes of this page, newest first. */
+      /** The writes and deletions of the key on this page, newest first. */
       versions: "KeyVersion[]",
-      /** The `revision` of the next page; null on the last. */
+      /** Pass this as `revision` to read the next (older) page; null on the last page. */
       next: "integer | null",
-      /** The first readable revision, or 0 if all are readable. */
+      /** The oldest revision that can still be read; 0 if nothing has been compacted. */
       compactRevision: "integer",
     },
   },
@@ -111,9 +111,9 @@ export const STORE_OPERATIONS = {
     permission: "token",
     query: { "...": "Read", timeMs: "integer?", agoMs: "integer?" },
     response: {
-      /** The last revision that was written up to that time. */
+      /** The revision that was current at the requested time. */
       revision: "integer",
-      /** That time, in milliseconds since 1970. */
+      /** The requested time, in milliseconds since 1970. */
       timeMs: "integer",
     },
   },
@@ -146,7 +146,13 @@ export const STORE_OPERATIONS = {
     permission: "write",
     query: "Call",
     header: "Idempotent",
-    response: { "...": "Revision", lease: "string", deleted: "integer" },
+    response: {
+      "...": "Revision",
+      /** The id of the revoked lease. */
+      lease: "string",
+      /** The number of keys that were deleted with the lease. */
+      deleted: "integer",
+    },
   },
   leaseTimeToLive: {
     summary: "Returns the remaining time of a lease, and its keys.",
@@ -157,9 +163,9 @@ export const STORE_OPERATIONS = {
     query: "Read",
     response: {
       "...": "Lease",
-      /** Seconds that it lives after each renewal. */
+      /** The full time to live in seconds, to which each renewal resets the lease. */
       grantedTtl: "number",
-      /** The keys that are attached to it. */
+      /** The keys that are attached to the lease. */
       keys: "string[]",
     },
   },
@@ -170,7 +176,13 @@ export const STORE_OPERATIONS = {
     subject: "Leases",
     permission: "read",
     query: { "...": "Read", after: "digits?", limit: "integer?" },
-    response: { "...": "Revision", leases: "string[]", more: "boolean" },
+    response: {
+      "...": "Revision",
+      /** The lease ids on this page, in ascending order. */
+      leases: "string[]",
+      /** Whether more leases follow. To list them, pass the last id as `after`. */
+      more: "boolean",
+    },
   },
   compact: {
     summary: "Compacts the history: revisions before the given one can no longer be read.",
@@ -183,7 +195,7 @@ export const STORE_OPERATIONS = {
     body: { revision: "integer" },
     response: {
       "...": "Revision",
-      /** The first revision that can still be read. */
+      /** The oldest revision that can still be read. */
       compactRevision: "integer",
     },
   },
@@ -197,7 +209,7 @@ export const STORE_OPERATIONS = {
     body: { revision: "integer" },
     response: {
       "...": "Revision",
-      /** The first revision that can still be read. */
+      /** The oldest revision that can still be read. */
       compactRevision: "integer",
     },
   },
@@ -210,7 +222,7 @@ export const STORE_OPERATIONS = {
     query: "Timed",
     response: {
       "...": "Revision",
-      /** The session's id, for `Idempotency-Key: <session>/<sequence>`. */
+      /** The id of the new session. Writes send it as `Idempotency-Key: <session>/<sequence>`. */
       session: "string",
     },
   },
@@ -222,7 +234,7 @@ export const STORE_OPERATIONS = {
     permission: "snapshots",
     query: {
       "...": "Timed",
-      /** With `stale`, the node sends its own state without a majority, and marks the file. */
+      /** With `stale`, the node needs no majority, and marks the backup as possibly stale. */
       consistency: "'linearizable' | 'stale'?",
     },
     media: { "application/octet-stream": "The backup file." },
@@ -237,11 +249,11 @@ export const STORE_OPERATIONS = {
     isHttpOnly: true,
     query: "Timed",
     response: {
-      /** The node that stores it. */
+      /** The id of the node that wrote the snapshot to its disk. */
       nodeId: "string",
-      /** The index of the last entry in it. */
+      /** The index of the last log entry that the snapshot covers. */
       snapshotIndex: "integer",
-      /** Its size in bytes. */
+      /** The size of the snapshot in bytes. */
       sizeBytes: "integer",
     },
   },
@@ -259,145 +271,153 @@ export const STORE_SHAPES = {
     limit: "integer?",
   },
   Paged: {
-    /** The `next` of the previous page. */
+    /** To page forwards, the `next` field of the last response. */
     startAfter: "string?",
-    /** The `previous` of the next page. */
+    /** To page backwards, the `previous` field of the last response. */
     endBefore: "string?",
-    /** Whether each key has a preview of its value, its sizes and its time. */
+    /** Whether to return `preview`, `sizeBytes`, `memoryBytes` and `timeMs` for each key. */
     details: "boolean?",
   },
   Folders: {
-    /** The end of a folder's name; if not given, `/` outside the strings of a Deno KV key. */
+    /** The string that ends a folder's name; by default `/`, except in a Deno KV key's strings. */
     delimiter: "string?",
-    /** Whether to list the only child of a folder in the place of that folder. */
+    /** Whether a folder that has only one child is replaced by that child in the list. */
     collapse: "boolean?",
   },
   ScanPage: {
     "...": "Revision & Earliest",
-    /** The keys of this page, in order. */
+    /** The keys on this page, in ascending order. */
     items: "ListedKey[]",
-    /** The `startAfter` of the next page; null on the last. */
+    /** Pass this as `startAfter` to read the next page; null on the last page. */
     next: "string | null",
-    /** The `endBefore` of the previous page; left out on the first. */
+    /** Pass this as `endBefore` to read the previous page; absent on the first page. */
     previous: "string?",
   },
   Earliest: {
-    /** With details, the time at which the history begins. A key without `timeMs` is older. */
+    /** With details: the start of the history, in ms since 1970. Keys without `timeMs` are older. */
     earliestMs: "integer?",
   },
   Sizes: {
-    /** The size of the values. */
+    /** The total size of the values, in bytes. */
     sizeBytes: "integer",
-    /** An estimate of the part of the quota that keys and values take, without their history. */
+    /** An estimate of how much memory quota the keys and values use, without old versions. */
     memoryBytes: "integer",
   },
   SizesOnRequest: {
-    /** The size of the values, if the request asks for it. */
+    /** The total size of the values. Needs `details` for a key, and `sizes` for a folder. */
     sizeBytes: "integer?",
-    /** An estimate of the part of the quota that keys and values take, in the same case. */
+    /** The estimated memory quota that the keys and values use. Present if `sizeBytes` is. */
     memoryBytes: "integer?",
   },
   ListedKey: {
+    /** `timeMs`: With `details`, when the key was last written, in ms since 1970; absent if unknown. */
     "...": "KeyOnly & SizesOnRequest & Dated",
-    /** With details, the beginning of the value as one line for people. */
+    /** With `details`, a one-line excerpt of the value: its start, or the match of a search. */
     preview: "string?",
   },
   SizedKey: {
+    /** `timeMs`: When the key was last written, in milliseconds since 1970; absent if unknown. */
     "...": "KeyOnly & Sizes & Dated",
-    /** The beginning of the value as one line for people. */
+    /** The start of the value, as one line of readable text. */
     preview: "string",
   },
   Counted: {
-    /** The prefix, with the delimiter. */
+    /** The prefix that all keys in the folder share, including the closing delimiter. */
     prefix: "string",
-    /** The number of keys with the prefix, at any depth. */
+    /** The number of keys in the folder, at any depth. */
     count: "integer",
   },
   Folder: { "...": "Counted & SizesOnRequest" },
   SizedFolder: { "...": "Counted & Sizes" },
   Change: {
     "...": "Key",
-    /** Its `modRevision` at the earlier revision; 0 if it did not exist. */
+    /** The key's `modRevision` at the earlier revision; 0 if the key did not exist then. */
     before: "integer",
-    /** Its `modRevision` at the later revision; 0 if it did not exist. */
+    /** The key's `modRevision` at the later revision; 0 if the key did not exist then. */
     after: "integer",
   },
   Dated: {
-    /** The time of the revision, in milliseconds since 1970; left out if it is not known. */
+    /** When `revision` was written, in milliseconds since 1970; absent if unknown. */
     timeMs: "integer?",
   },
   KeyVersion: {
     "...": "Dated",
-    /** The revision of the change. */
+    /** The revision at which the key was written or deleted. */
     revision: "integer",
-    /** The entry that it wrote; null if it deleted the key. */
+    /** The entry that this revision wrote; null if the revision deleted the key. */
     kv: "KeyValue | null",
   },
   Diff: {
+    /** `revision`: The later of the two revisions that are compared. */
     "...": "Revision & Dated",
-    /** The keys that differ, or as many of them as the limit allows. */
+    /** The keys that differ: at most `limit` for `/v1/diff`, and at most five for `/v1/changes`. */
     changes: "Change[]",
-    /** The number of all keys that differ. */
+    /** The total number of keys that differ, including those not listed in `changes`. */
     count: "integer",
   },
   Lease: {
     "...": "Revision",
-    /** The lease's id. */
+    /** The id of the lease. */
     lease: "string",
-    /** Seconds until it expires. */
+    /** The number of seconds until the lease expires, unless it is renewed. */
     ttl: "number",
   },
   Backups: {
-    /** The time between two backups: the shortest of any member. */
+    /** The time between scheduled backups. If the members' settings differ, the shortest. */
     intervalMs: "integer",
     /** The newest verified backup of any connected member; null if there is none yet. */
     last: "LastBackup | null",
-    /** The members whose last attempt failed. */
+    /** The members whose last attempt to write a backup failed. */
     failures: "BackupFailure[]",
   },
   LastBackup: {
-    /** The member in whose directory it is. */
+    /** The id of the member whose backup directory holds the backup. */
     nodeId: "string",
-    /** The time since it was taken. */
+    /** The number of milliseconds since the backup was taken. */
     ageMs: "integer",
-    /** The last revision in it. */
+    /** The latest revision that the backup contains. */
     revision: "integer",
   },
   BackupDirectory: {
-    /** Its path on the node's machine. */
+    /** The absolute path of the backup directory on the node's machine. */
     path: "string",
-    /** The number of backups of this store in it. */
+    /** The number of backups of the running store in the directory. */
     count: "integer",
-    /** The number that the node is set to keep. */
+    /** The number of backups that the node is configured to keep (`--backup-keep`). */
     keep: "integer",
-    /** Whether it has fewer than that because space was short. */
+    /** Whether there are fewer than `keep` backups because some were deleted to free space. */
     shortOfRoom: "boolean",
-    /** The backups that the node does not delete, by store; of eight stores at most. */
+    /** Backups that may not be of the running store, by store (at most 8). The node keeps them. */
     others: "OtherBackups[]",
-    /** The backups of this store that the node has found damaged, if there are any. */
+    /** The backups of the running store that the node has found corrupt; absent if none are. */
     damaged: "DamagedBackups?",
   },
   DamagedBackups: {
-    /** Their number. */
+    /** The number of corrupt backups. */
     count: "integer",
-    /** The path of the latest. */
+    /** The path of the latest corrupt backup. */
     file: "string",
   },
   OtherBackups: {
-    /** The store, as `raftkv snapshot list` names it. */
+    /** The store that these backups were taken of, as `raftkv snapshot list` names it. */
     store: "string",
-    /** `lost` if the running store began empty in its place; `uncertain` if it may be the running one. */
+    /** `lost`: data the running store has lost. `uncertain`: possibly its own. Otherwise `other`. */
     kind: "'other' | 'lost' | 'uncertain'",
-    /** With `lost`: they are of the running store, which was set back and does not continue them. */
+    /** True if the running store was rolled back, and lacks writes that these backups hold. */
     setBack: "boolean?",
-    /** The number of its backups. */
+    /** The number of backups of that store in the directory. */
     count: "integer",
-    /** The path of the one with the latest data. */
+    /** The path of the backup with the latest data, preferring one not known to be corrupt. */
     file: "string",
-    /** The last revision in that one. */
+    /** The latest revision that the backup in `file` contains. */
     revision: "integer",
-    /** The time since that one was taken. */
+    /** The number of milliseconds since the backup in `file` was taken. */
     ageMs: "integer",
   },
-  BackupFailure: { nodeId: "string", reason: "string" },
+  BackupFailure: {
+    /** The id of the member that failed to write a backup. */
+    nodeId: "string",
+    /** Why the backup failed, followed by the path of the backup directory. */
+    reason: "string",
+  },
 } as const;

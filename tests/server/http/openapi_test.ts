@@ -1,9 +1,10 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { type FailureCode, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
 import serverPackage from "../../../server/deno.json" with { type: "json" };
 import { createApp } from "../../../server/http/app.ts";
 import { callLargePackage } from "../../support/harness/large_package.ts";
 import { failuresOf, type OpenApiDocument } from "../../../server/openapi/document.ts";
+import type { Schema } from "../../../server/openapi/json_schema.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
 import { sampleRequest } from "../sample_requests.ts";
 import { assertDeclared } from "../response_schema.ts";
@@ -46,6 +47,38 @@ Deno.test("every $ref in /openapi.json resolves, and every operationId is unique
   assert(!text.includes("$defs") && !text.includes("__schema"));
   const ids = [...text.matchAll(/"operationId":"(\w+)"/g)].map(([, id]) => id);
   assertEquals(ids.length, new Set(ids).size);
+});
+
+Deno.test("/openapi.json describes every field of every request body and response", () => {
+  const undescribed = (node: unknown, path: string): string[] => {
+    if (typeof node !== "object" || node === null) return [];
+    // The `allOf` of a failure only narrows the codes of the schema `Failure`.
+    const { allOf: _, ...parts } = node as Schema;
+    const fields = Object.entries((parts.properties ?? {}) as Record<string, Schema>);
+    return [
+      ...fields.filter(([, field]) => !field.description).map(([name]) => `${path}: ${name}`),
+      ...Object.entries(parts).flatMap(([name, part]) => undescribed(part, `${path}/${name}`)),
+    ];
+  };
+  assertEquals(undescribed(DOCUMENT, ""), [], "See the top of core/api/operations.ts");
+});
+
+Deno.test("/openapi.json describes fields of the same name by the shape that they belong to", () => {
+  const descriptionIn = (schema: Schema | undefined, field: string) =>
+    String((schema?.properties as Record<string, Schema>)[field]?.description);
+  const { schemas } = DOCUMENT.components;
+  const revisionAt = DOCUMENT.paths["/v1/revision"]?.get?.responses[200]?.content;
+  assertMatch(descriptionIn(schemas.Host, "shortOfRoom"), /^Whether the node's disk/);
+  assertMatch(descriptionIn(schemas.BackupDirectory, "shortOfRoom"), /fewer than `keep` backups/);
+  assertMatch(descriptionIn(schemas.Onsets, "shortOfRoom"), /^Since when/);
+  assertMatch(descriptionIn(schemas.LastBackup, "revision"), /the backup contains/);
+  assertMatch(
+    descriptionIn(revisionAt?.["application/json"]?.schema, "revision"),
+    /requested time/,
+  );
+  // `Page` and `Diff` both include `Revision`, and only `Diff` overrides its description.
+  assertMatch(descriptionIn(schemas.Page, "revision"), /the response reflects/);
+  assertMatch(descriptionIn(schemas.Diff, "revision"), /^The later of the two/);
 });
 
 Deno.test("/openapi.json lists exactly the served routes and their methods", async () => {
