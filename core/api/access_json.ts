@@ -4,70 +4,70 @@ import type { ResponseOf, TypeOf } from "./shape.ts";
 
 /** The content of a role. */
 export interface RoleBody extends Partial<TypeOf<"Permissions">> {
-  /** The prefixes of the keys that it may read; an empty one stands for all keys. */
+  /** The prefixes of the keys that may be read; an empty string stands for all keys. */
   readonly read?: readonly string[];
-  /** The prefixes of the keys that it may write. */
+  /** The prefixes of the keys that may be written; an empty string stands for all keys. */
   readonly write?: readonly string[];
-  /** Its rights to operate the cluster. */
+  /** The administrative rights that are granted, such as `members` to change the membership. */
   readonly rights?:
     readonly ("members" | "snapshots" | "compaction" | "tokens" | "metrics" | "audit")[];
 }
 
 /** A role. */
 export interface RoleJson extends TypeOf<"Role"> {
-  /** The prefixes of the keys that it may read; an empty one stands for all keys. */
+  /** The prefixes of the keys that may be read; an empty string stands for all keys. */
   readonly read: readonly string[];
-  /** The prefixes of the keys that it may write. */
+  /** The prefixes of the keys that may be written; an empty string stands for all keys. */
   readonly write: readonly string[];
-  /** Its rights to operate the cluster. */
+  /** The administrative rights that are granted, such as `members` to change the membership. */
   readonly rights:
     readonly ("members" | "snapshots" | "compaction" | "tokens" | "metrics" | "audit")[];
-  /** Its name. */
+  /** The name of the role. */
   readonly name: string;
 }
 
 /** A token, without its secret. */
 export interface TokenJson extends TypeOf<"Token"> {
-  /** Its name. */
+  /** The name of the access token, which is not secret. */
   readonly name: string;
-  /** The names of its roles. */
+  /** The names of the roles that the token has. */
   readonly roles: readonly string[];
-  /** The time at which it expires (RFC 3339); null if it does not. */
+  /** When the token expires (RFC 3339); null if it never does. */
   readonly expires: string | null;
-  /** The common name of the certificates that have it; left out if it has a secret. */
+  /** Client certificates with this common name act as the token; absent if it has a secret. */
   readonly commonName?: string;
 }
 
 /** A token that was just created. */
 export interface NewTokenAnswer extends Omit<ResponseOf<"createToken">, "revision"> {
-  /** Its name. */
+  /** The name of the access token, which is not secret. */
   readonly name: string;
-  /** The names of its roles. */
+  /** The names of the roles that the token has. */
   readonly roles: readonly string[];
-  /** The time at which it expires (RFC 3339); null if it does not. */
+  /** When the token expires (RFC 3339); null if it never does. */
   readonly expires: string | null;
-  /** The common name of the certificates that have it; left out if it has a secret. */
+  /** Client certificates with this common name act as the token; absent if it has a secret. */
   readonly commonName?: string;
-  /** The secret. No other response has it. */
+  /** The secret that clients send as their bearer token. No later response contains it. */
   readonly token: string;
 }
 
 /** The switches of a cluster. */
 export interface AuthSettings extends TypeOf<"AuthSettings"> {
-  /** Whether requests need a token. */
+  /** Whether authentication is on, so that requests need an access token. */
   readonly enabled: boolean;
-  /** Whether nodes record who changes what. */
+  /** Whether auditing is on, so that nodes record who makes each change. */
   readonly audit: boolean;
 }
 
 /** The response of `GET /v1/auth`. */
 export interface AuthAnswer extends ResponseOf<"auth"> {
-  /** Whether requests need a token. */
+  /** Whether authentication is on, so that requests need an access token. */
   readonly enabled: boolean;
-  /** Whether nodes record who changes what. */
+  /** Whether auditing is on, so that nodes record who makes each change. */
   readonly audit: boolean;
   /**
-   * The token of the request; null if it has no valid one.
+   * The access token that the request was sent with; null if it had no valid token.
    * @see {@linkcode TokenJson}
    */
   readonly token: TypeOf<"Token"> | null;
@@ -75,22 +75,22 @@ export interface AuthAnswer extends ResponseOf<"auth"> {
 
 /** The origin of a change. */
 export interface AuthorJson extends TypeOf<"Author"> {
-  /** The leader's time (RFC 3339). */
+  /** When the change was made, by the leader's clock (RFC 3339). */
   readonly time: string;
-  /** The name of the token; empty without one. */
+  /** The name of the access token that made the change; empty if the request had none. */
   readonly token: string;
   /** The IP address of the client; empty for a program that embeds the node. */
   readonly address: string;
-  /** The id of the request; empty without one. */
+  /** The id of the request that made the change; empty if the request had none. */
   readonly requestId: string;
 }
 
 /** The response of `GET /v1/audit/key`. */
 export interface LastChangeAnswer extends ResponseOf<"lastChange"> {
-  /** The revision of the key's last change. */
+  /** The revision at which the key was last written. */
   readonly modRevision: number;
   /**
-   * The origin of that change; null if the audit was off.
+   * Who made that write, when and from where; null if auditing was off at the time.
    * @see {@linkcode AuthorJson}
    */
   readonly author: TypeOf<"Author"> | null;

@@ -4,63 +4,65 @@ import type { TypeOf } from "./shape.ts";
 
 /** The scheduled backups of a cluster. */
 export interface BackupsJson extends TypeOf<"Backups"> {
-  /** The time between two backups: the shortest of any member. */
+  /** The time between scheduled backups. If the members' settings differ, the shortest. */
   readonly intervalMs: number;
   /** The newest verified backup of any connected member; null if there is none yet. */
   readonly last: {
-    /** The member in whose directory it is. */
+    /** The id of the member whose backup directory holds the backup. */
     readonly nodeId: string;
-    /** The time since it was taken. */
+    /** The number of milliseconds since the backup was taken. */
     readonly ageMs: number;
-    /** The last revision in it. */
+    /** The latest revision that the backup contains. */
     readonly revision: number;
   } | null;
-  /** The members whose last attempt failed. */
+  /** The members whose last attempt to write a backup failed. */
   readonly failures: readonly {
+    /** The id of the member that failed to write a backup. */
     readonly nodeId: string;
+    /** Why the backup failed, followed by the path of the backup directory. */
     readonly reason: string;
   }[];
 }
 
 /** The directory of one node's scheduled backups. */
 export interface BackupDirectoryJson extends TypeOf<"BackupDirectory"> {
-  /** Its path on the node's machine. */
+  /** The absolute path of the backup directory on the node's machine. */
   readonly path: string;
-  /** The number of backups of this store in it. */
+  /** The number of backups of the running store in the directory. */
   readonly count: number;
-  /** The number that the node is set to keep. */
+  /** The number of backups that the node is configured to keep (`--backup-keep`). */
   readonly keep: number;
-  /** Whether it has fewer than that because space was short. */
+  /** Whether there are fewer than `keep` backups because some were deleted to free space. */
   readonly shortOfRoom: boolean;
   /**
-   * The backups that the node does not delete, by store; of eight stores at most.
+   * Backups that may not be of the running store, by store (at most 8). The node keeps them.
    * @see {@linkcode OtherBackupsJson}
    */
   readonly others: readonly TypeOf<"OtherBackups">[];
-  /** The backups of this store that the node has found damaged, if there are any. */
+  /** The backups of the running store that the node has found corrupt; absent if none are. */
   readonly damaged?: {
-    /** Their number. */
+    /** The number of corrupt backups. */
     readonly count: number;
-    /** The path of the latest. */
+    /** The path of the latest corrupt backup. */
     readonly file: string;
   };
 }
 
 /** The backups in it that are not certainly of the running store. */
 export interface OtherBackupsJson extends TypeOf<"OtherBackups"> {
-  /** The store, as `raftkv snapshot list` names it. */
+  /** The store that these backups were taken of, as `raftkv snapshot list` names it. */
   readonly store: string;
-  /** `lost` if the running store began empty in its place; `uncertain` if it may be the running one. */
+  /** `lost`: data the running store has lost. `uncertain`: possibly its own. Otherwise `other`. */
   readonly kind: "other" | "lost" | "uncertain";
-  /** With `lost`: they are of the running store, which was set back and does not continue them. */
+  /** True if the running store was rolled back, and lacks writes that these backups hold. */
   readonly setBack?: boolean;
-  /** The number of its backups. */
+  /** The number of backups of that store in the directory. */
   readonly count: number;
-  /** The path of the one with the latest data. */
+  /** The path of the backup with the latest data, preferring one not known to be corrupt. */
   readonly file: string;
-  /** The last revision in that one. */
+  /** The latest revision that the backup in `file` contains. */
   readonly revision: number;
-  /** The time since that one was taken. */
+  /** The number of milliseconds since the backup in `file` was taken. */
   readonly ageMs: number;
 }
 

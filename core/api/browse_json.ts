@@ -4,13 +4,13 @@ import type { ResponseOf, TypeOf } from "./shape.ts";
 
 /** The keys with a common prefix that ends in the delimiter. */
 export interface FolderJson extends TypeOf<"Folder"> {
-  /** The prefix, with the delimiter. */
+  /** The prefix that all keys in the folder share, including the closing delimiter. */
   readonly prefix: string;
-  /** The number of keys with the prefix, at any depth. */
+  /** The number of keys in the folder, at any depth. */
   readonly count: number;
-  /** The size of the values, if the request asks for it. */
+  /** The total size of the values. Needs `details` for a key, and `sizes` for a folder. */
   readonly sizeBytes?: number;
-  /** An estimate of the part of the quota that keys and values take, in the same case. */
+  /** The estimated memory quota that the keys and values use. Present if `sizeBytes` is. */
   readonly memoryBytes?: number;
 }
 
@@ -18,35 +18,35 @@ export interface FolderJson extends TypeOf<"Folder"> {
 export interface FolderAnswer extends ResponseOf<"folder"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
-  /** With details, the time at which the history begins. A key without `timeMs` is older. */
+  /** With details: the start of the history, in ms since 1970. Keys without `timeMs` are older. */
   readonly earliestMs?: number;
-  /** The keys of this page, in order. */
+  /** The keys on this page, in ascending order. */
   readonly items: readonly {
-    /** The key. */
+    /** The name of the key. */
     readonly key: string;
     /** The revision at which the key was last created. */
     readonly createRevision: number;
-    /** The revision of its last change. */
+    /** The revision at which the key was last written. */
     readonly modRevision: number;
-    /** The number of writes since it was created; 1 for a new key. */
+    /** The number of writes to the key since it was created; 1 for a new key. */
     readonly version: number;
-    /** The lease that the key is attached to, if any. The key is deleted when the lease ends. */
+    /** The id of the key's lease, if it has one. The key is deleted when the lease ends. */
     readonly lease?: string;
-    /** The size of the values, if the request asks for it. */
+    /** The total size of the values. Needs `details` for a key, and `sizes` for a folder. */
     readonly sizeBytes?: number;
-    /** An estimate of the part of the quota that keys and values take, in the same case. */
+    /** The estimated memory quota that the keys and values use. Present if `sizeBytes` is. */
     readonly memoryBytes?: number;
-    /** The time of the revision, in milliseconds since 1970; left out if it is not known. */
+    /** With `details`, when the key was last written, in ms since 1970; absent if unknown. */
     readonly timeMs?: number;
-    /** With details, the beginning of the value as one line for people. */
+    /** With `details`, a one-line excerpt of the value: its start, or the match of a search. */
     readonly preview?: string;
   }[];
-  /** The `startAfter` of the next page; null on the last. */
+  /** Pass this as `startAfter` to read the next page; null on the last page. */
   readonly next: string | null;
-  /** The `endBefore` of the previous page; left out on the first. */
+  /** Pass this as `endBefore` to read the previous page; absent on the first page. */
   readonly previous?: string;
   /**
-   * The folders of this page, in order.
+   * The folders on this page, sorted by prefix.
    * @see {@linkcode FolderJson}
    */
   readonly folders: readonly TypeOf<"Folder">[];
@@ -58,57 +58,57 @@ export interface FolderAnswer extends ResponseOf<"folder"> {
 export interface SearchAnswer extends ResponseOf<"search"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
-  /** With details, the time at which the history begins. A key without `timeMs` is older. */
+  /** With details: the start of the history, in ms since 1970. Keys without `timeMs` are older. */
   readonly earliestMs?: number;
-  /** The keys of this page, in order. */
+  /** The keys on this page, in ascending order. */
   readonly items: readonly {
-    /** The key. */
+    /** The name of the key. */
     readonly key: string;
     /** The revision at which the key was last created. */
     readonly createRevision: number;
-    /** The revision of its last change. */
+    /** The revision at which the key was last written. */
     readonly modRevision: number;
-    /** The number of writes since it was created; 1 for a new key. */
+    /** The number of writes to the key since it was created; 1 for a new key. */
     readonly version: number;
-    /** The lease that the key is attached to, if any. The key is deleted when the lease ends. */
+    /** The id of the key's lease, if it has one. The key is deleted when the lease ends. */
     readonly lease?: string;
-    /** The size of the values, if the request asks for it. */
+    /** The total size of the values. Needs `details` for a key, and `sizes` for a folder. */
     readonly sizeBytes?: number;
-    /** An estimate of the part of the quota that keys and values take, in the same case. */
+    /** The estimated memory quota that the keys and values use. Present if `sizeBytes` is. */
     readonly memoryBytes?: number;
-    /** The time of the revision, in milliseconds since 1970; left out if it is not known. */
+    /** With `details`, when the key was last written, in ms since 1970; absent if unknown. */
     readonly timeMs?: number;
-    /** With details, the beginning of the value as one line for people. */
+    /** With `details`, a one-line excerpt of the value: its start, or the match of a search. */
     readonly preview?: string;
   }[];
-  /** The `startAfter` of the next page; null on the last. */
+  /** Pass this as `startAfter` to read the next page; null on the last page. */
   readonly next: string | null;
-  /** The `endBefore` of the previous page; left out on the first. */
+  /** Pass this as `endBefore` to read the previous page; absent on the first page. */
   readonly previous?: string;
 }
 
 /** A key that differs between two revisions. */
 export interface ChangeJson extends TypeOf<"Change"> {
-  /** The key. */
+  /** The name of the key. */
   readonly key: string;
-  /** Its `modRevision` at the earlier revision; 0 if it did not exist. */
+  /** The key's `modRevision` at the earlier revision; 0 if the key did not exist then. */
   readonly before: number;
-  /** Its `modRevision` at the later revision; 0 if it did not exist. */
+  /** The key's `modRevision` at the later revision; 0 if the key did not exist then. */
   readonly after: number;
 }
 
 /** Response to `GET /v1/diff`. Its `revision` is the later of the two. */
 export interface DiffAnswer extends ResponseOf<"diff"> {
-  /** The revision of the store that the response reflects. */
+  /** The later of the two revisions that are compared. */
   readonly revision: number;
-  /** The time of the revision, in milliseconds since 1970; left out if it is not known. */
+  /** When `revision` was written, in milliseconds since 1970; absent if unknown. */
   readonly timeMs?: number;
   /**
-   * The keys that differ, or as many of them as the limit allows.
+   * The keys that differ: at most `limit` for `/v1/diff`, and at most five for `/v1/changes`.
    * @see {@linkcode ChangeJson}
    */
   readonly changes: readonly TypeOf<"Change">[];
-  /** The number of all keys that differ. */
+  /** The total number of keys that differ, including those not listed in `changes`. */
   readonly count: number;
 }
 
@@ -116,20 +116,20 @@ export interface DiffAnswer extends ResponseOf<"diff"> {
 export interface ChangesAnswer extends ResponseOf<"changes"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
-  /** The difference that each revision made, newest first. */
+  /** The changes that each revision made below the prefix, newest revision first. */
   readonly revisions: readonly {
-    /** The revision of the store that the response reflects. */
+    /** The later of the two revisions that are compared. */
     readonly revision: number;
-    /** The time of the revision, in milliseconds since 1970; left out if it is not known. */
+    /** When `revision` was written, in milliseconds since 1970; absent if unknown. */
     readonly timeMs?: number;
     /**
-     * The keys that differ, or as many of them as the limit allows.
+     * The keys that differ: at most `limit` for `/v1/diff`, and at most five for `/v1/changes`.
      * @see {@linkcode ChangeJson}
      */
     readonly changes: readonly TypeOf<"Change">[];
-    /** The number of all keys that differ. */
+    /** The total number of keys that differ, including those not listed in `changes`. */
     readonly count: number;
   }[];
-  /** The `revision` of the next page; null on the last. */
+  /** Pass this as `revision` to read the next (older) page; null on the last page. */
   readonly next: number | null;
 }

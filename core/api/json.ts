@@ -1,6 +1,8 @@
-// Names for the types of the table of operations. `deno doc` evaluates no types, so a published type
-// repeats the fields that it has from operations/: an interface in its body, where `extends` checks
-// them, and an alias or a method in its doc comment.
+// Public names for the request and response types of the table of operations.
+//
+// `deno doc` does not evaluate computed types such as `TypeOf<"Host">`. So each interface repeats
+// its fields and their comments from operations/, and each alias lists its fields in its doc comment.
+// Change the table first: tests/core/api_types_test.ts then shows how these copies differ from it.
 
 import type { OPERATIONS } from "./operations.ts";
 import type { Json, ResponseOf, TypeOf } from "./shape.ts";
@@ -11,9 +13,11 @@ export type { Role } from "../raft/message.ts";
 export const CLOCK_SKEW_MS_MAX: number = 1_000;
 
 /** Body of `PUT /kv/:key`. */
-export interface PutBody {
-  /** The value: any JSON. */
+export interface PutBody extends TypeOf<typeof OPERATIONS.put.body> {
+  /** The value to store: any JSON, or a base64 string if `encoding` is set. */
   readonly value: Json;
+  /** Set this to store binary data, which `value` then holds in base64. */
+  readonly encoding?: "base64";
 }
 
 /** The fields that every response about the store has. */
@@ -24,19 +28,19 @@ export interface AnswerHeader extends TypeOf<"Revision"> {
 
 /** A key with its value and history. */
 export interface KeyValueJson extends TypeOf<"KeyValue"> {
-  /** The key. */
+  /** The name of the key. */
   readonly key: string;
   /** The revision at which the key was last created. */
   readonly createRevision: number;
-  /** The revision of its last change. */
+  /** The revision at which the key was last written. */
   readonly modRevision: number;
-  /** The number of writes since it was created; 1 for a new key. */
+  /** The number of writes to the key since it was created; 1 for a new key. */
   readonly version: number;
-  /** The lease that the key is attached to, if any. The key is deleted when the lease ends. */
+  /** The id of the key's lease, if it has one. The key is deleted when the lease ends. */
   readonly lease?: string;
-  /** The value: any JSON; a base64 string if `encoding` says so. */
+  /** The stored value: any JSON, or a base64 string if `encoding` is present. */
   readonly value: Json;
-  /** Present if the value is bytes, which are shown in base64. */
+  /** Present if the stored value is binary, in which case `value` holds it in base64. */
   readonly encoding?: "base64";
 }
 
@@ -44,28 +48,28 @@ export interface KeyValueJson extends TypeOf<"KeyValue"> {
  * A key without its value.
  *
  * Fields:
- * - `key: string` The key.
+ * - `key: string` The name of the key.
  * - `createRevision: integer` The revision at which the key was last created.
- * - `modRevision: integer` The revision of its last change.
- * - `version: integer` The number of writes since it was created; 1 for a new key.
- * - `lease?: string` The lease that the key is attached to, if any. The key is deleted when the lease ends.
+ * - `modRevision: integer` The revision at which the key was last written.
+ * - `version: integer` The number of writes to the key since it was created; 1 for a new key.
+ * - `lease?: string` The id of the key's lease, if any. The key is deleted when the lease ends.
  */
 export type KeyJson = TypeOf<"KeyOnly">;
 
 /** Response to `PUT /kv/:key`. */
 export interface PutAnswer extends ResponseOf<"put"> {
-  /** The key. */
+  /** The name of the key. */
   readonly key: string;
   /** The revision at which the key was last created. */
   readonly createRevision: number;
-  /** The revision of its last change. */
+  /** The revision at which the key was last written. */
   readonly modRevision: number;
-  /** The number of writes since it was created; 1 for a new key. */
+  /** The number of writes to the key since it was created; 1 for a new key. */
   readonly version: number;
-  /** The lease that the key is attached to, if any. The key is deleted when the lease ends. */
+  /** The id of the key's lease, if it has one. The key is deleted when the lease ends. */
   readonly lease?: string;
   /**
-   * The previous entry, if the request has `prevKv`; null if there was none.
+   * The key's previous entry, or null if it had none. Present only if the request sets `prevKv`.
    * @see {@linkcode KeyValueJson}
    */
   readonly prevKv?: TypeOf<"KeyValue"> | null;
@@ -75,19 +79,19 @@ export interface PutAnswer extends ResponseOf<"put"> {
 
 /** Response to `GET /kv/:key`. */
 export interface GetAnswer extends ResponseOf<"get"> {
-  /** The key. */
+  /** The name of the key. */
   readonly key: string;
   /** The revision at which the key was last created. */
   readonly createRevision: number;
-  /** The revision of its last change. */
+  /** The revision at which the key was last written. */
   readonly modRevision: number;
-  /** The number of writes since it was created; 1 for a new key. */
+  /** The number of writes to the key since it was created; 1 for a new key. */
   readonly version: number;
-  /** The lease that the key is attached to, if any. The key is deleted when the lease ends. */
+  /** The id of the key's lease, if it has one. The key is deleted when the lease ends. */
   readonly lease?: string;
-  /** The value: any JSON; a base64 string if `encoding` says so. */
+  /** The stored value: any JSON, or a base64 string if `encoding` is present. */
   readonly value: Json;
-  /** Present if the value is bytes, which are shown in base64. */
+  /** Present if the stored value is binary, in which case `value` holds it in base64. */
   readonly encoding?: "base64";
   /** The revision of the store that the response reflects. */
   readonly revision: number;
@@ -95,10 +99,10 @@ export interface GetAnswer extends ResponseOf<"get"> {
 
 /** Response to `DELETE /kv/:key`. */
 export interface DeleteAnswer extends ResponseOf<"delete"> {
-  /** The key. */
+  /** The name of the key. */
   readonly key: string;
   /**
-   * The previous entry, if the request has `prevKv`; null if there was none.
+   * The key's previous entry, or null if it had none. Present only if the request sets `prevKv`.
    * @see {@linkcode KeyValueJson}
    */
   readonly prevKv?: TypeOf<"KeyValue"> | null;
@@ -113,11 +117,11 @@ export interface ListAnswer extends TypeOf<"Page"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
   /**
-   * One page in the order of the keys' bytes.
+   * The entries of this page, sorted by the bytes of their keys in the requested `order`.
    * @see {@linkcode KeyValueJson}
    */
   readonly items: readonly TypeOf<"KeyValue">[];
-  /** Pass it as `cursor` for the next page; null after the last. */
+  /** Pass this as `cursor` to read the next page; null on the last page. */
   readonly cursor: string | null;
 }
 
@@ -125,62 +129,62 @@ export interface ListAnswer extends TypeOf<"Page"> {
 export interface SessionAnswer extends ResponseOf<"openSession"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
-  /** The session's id, for `Idempotency-Key: <session>/<sequence>`. */
+  /** The id of the new session. Writes send it as `Idempotency-Key: <session>/<sequence>`. */
   readonly session: string;
 }
 
 /** Response to `POST /v1/snapshot`. */
 export interface TakenSnapshotAnswer extends ResponseOf<"takeSnapshot"> {
-  /** The node that stores it. */
+  /** The id of the node that wrote the snapshot to its disk. */
   readonly nodeId: string;
-  /** The index of the last entry in it. */
+  /** The index of the last log entry that the snapshot covers. */
   readonly snapshotIndex: number;
-  /** Its size in bytes. */
+  /** The size of the snapshot in bytes. */
   readonly sizeBytes: number;
 }
 
 /** Response to `GET /cluster/leader`. */
 export interface LeaderAnswer extends ResponseOf<"leader"> {
-  /** The leader's id. */
+  /** The member id of the leader. */
   readonly id: string;
-  /** Its base URL. */
+  /** The base URL of the leader. */
   readonly url: string;
-  /** The term in which it leads. */
+  /** The term in which this member is the leader. */
   readonly term: number;
 }
 
 /** A member as `GET /cluster/members` shows it. */
 export interface MemberJson extends TypeOf<"Member"> {
-  /** Its id, which is never given to another node. */
+  /** The id of the member, which is never reused for another node. */
   readonly id: string;
-  /** Its base URL. */
+  /** The base URL of the member. */
   readonly url: string;
-  /** A `candidate` votes once it has caught up, and a `leaving` voter until the change commits. */
+  /** A `candidate` is a learner to be promoted. A `leaving` voter votes until a change commits. */
   readonly role: "voter" | "candidate" | "learner" | "leaving";
-  /** The member that a `candidate` replaces: it is removed when the candidate becomes a voter. */
+  /** For a `candidate`: the id of the member that is removed when the candidate is promoted. */
   readonly replaces?: string;
-  /** The id of its data directory; left out until the node has joined the cluster. */
+  /** The id of the member's data directory; absent until the node has joined the cluster. */
   readonly incarnation?: string;
-  /** A learner's need: a `connection` from the leader to its URL, the `log`, or a larger `quota`. */
+  /** What a learner needs to vote: a `connection` from the leader, the `log` or a larger `quota`. */
   readonly waitsFor?: "connection" | "log" | "quota";
 }
 
 /** Response to `GET /cluster/members`, and to a change of the members. */
 export interface MembersAnswer extends ResponseOf<"members"> {
-  /** The cluster's id, the same for all its nodes. */
+  /** The id of the cluster, which is the same on all its nodes. */
   readonly clusterId: string;
-  /** The id of the store, once the node knows one. */
+  /** The id of the store; absent until the responding node knows it. */
   readonly storeId?: string;
-  /** The leader that the responding node follows, or null if it knows none. */
+  /** The id of the leader that the responding node follows; null if it knows of none. */
   readonly leaderId: string | null;
   /** The log index of this configuration. Pass it as `expectedIndex` with a change. */
   readonly index: number;
-  /** Whether the configuration is joint: a change is in progress and needs old and new voters. */
+  /** Whether a change is in joint consensus, which needs majorities of the old and new voters. */
   readonly joint: boolean;
   /** Whether the responding node knows that the configuration is committed. */
   readonly committed: boolean;
   /**
-   * All members, in order of their ids.
+   * All members, sorted by id.
    * @see {@linkcode MemberJson}
    */
   readonly members: readonly TypeOf<"Member">[];
@@ -188,101 +192,101 @@ export interface MembersAnswer extends ResponseOf<"members"> {
 
 /** A node to add. */
 export interface NewMemberJson extends TypeOf<"NewMember"> {
-  /** The base URL that it will have. */
+  /** The base URL at which the other members will reach the new node. */
   readonly url: string;
-  /** Whether it becomes a voter as soon as it has caught up; true if not given. */
+  /** Whether the node is promoted to voter as soon as it has caught up; true by default. */
   readonly voter?: boolean;
 }
 
 /** A member and a URL. */
 export interface MemberUrlJson extends TypeOf<"MemberUrl"> {
-  /** The member's id. */
+  /** The id of the member to replace or move. */
   readonly id: string;
-  /** The base URL of the new node, or of the member from now on. */
+  /** For `replace`, the base URL of the successor; for `move`, the member's new base URL. */
   readonly url: string;
 }
 
 /** Body of `POST /cluster/members`. All of it is applied in one change, or nothing. */
 export interface MembersBody extends TypeOf<typeof OPERATIONS.changeMembers.body> {
   /**
-   * Nodes to add; each starts as a learner.
+   * The nodes to add. Each starts as a learner.
    * @see {@linkcode NewMemberJson}
    */
   readonly add?: readonly TypeOf<"NewMember">[];
   /**
-   * Members whose roles go to new nodes: a voter leaves once that has caught up, a learner at once.
+   * Members to replace. A voter leaves once its successor has caught up, a learner at once.
    * @see {@linkcode MemberUrlJson}
    */
   readonly replace?: readonly TypeOf<"MemberUrl">[];
-  /** Ids of members to remove. */
+  /** The ids of the members to remove. */
   readonly remove?: readonly string[];
-  /** Ids of learners that become voters. */
+  /** The ids of the learners to make voters. */
   readonly promote?: readonly string[];
   /**
-   * Members whose URL changes.
+   * The members whose URL changes, each with its new URL.
    * @see {@linkcode MemberUrlJson}
    */
   readonly move?: readonly TypeOf<"MemberUrl">[];
-  /** A node that lost its data directory, and replaces its former self; allows no other field. */
+  /** A node that lost its data directory and rejoins under a new id. Allows no other field. */
   readonly heal?: {
-    /** Its base URL. */
+    /** The base URL of the node that lost its data directory. */
     readonly url: string;
-    /** The name that its new id begins with; if not given, that of the member at this URL. */
+    /** The name that the node's new id starts with; by default that of the member at `url`. */
     readonly name?: string;
-    /** The id of its process. The request is refused unless that process answers at the URL. */
+    /** The id of the node's process. The request is refused unless that process responds at `url`. */
     readonly run?: string;
   };
-  /** Refuses the change unless the current configuration has this log index. */
+  /** If given, the change is refused unless the current configuration has this log index. */
   readonly expectedIndex?: number;
 }
 
 /** Body of `POST /cluster/leader`. */
 export interface MoveLeaderBody extends TypeOf<typeof OPERATIONS.moveLeader.body> {
-  /** The id of the next leader; if not given, the nearest voter that keeps up. */
+  /** The id of the new leader; by default the nearest voter whose log is up to date. */
   readonly member?: string;
 }
 
 /** One node as `GET /cluster/status` shows it. */
 export interface NodeStatusJson extends TypeOf<"NodeStatus"> {
-  /** The node's id. */
+  /** The member id of the node. */
   readonly id: string;
-  /** Its base URL. */
+  /** The base URL of the node. */
   readonly url: string;
-  /** Whether it responded in time. If not, the fields about its state are left out. */
+  /** Whether the node responded in time. If not, the fields about its state are absent. */
   readonly reachable: boolean;
   /**
-   * The time since which the responding node has had no link to it, if it did not respond.
+   * For an unreachable node: since when the responding node has had no connection to it.
    * @see {@linkcode Onset}
    */
   readonly silentSince?: TypeOf<"Onset">;
-  /** Its role in its term. */
+  /** The node's Raft role in its current term. */
   readonly role?: "follower" | "pre_candidate" | "candidate" | "leader" | "learner";
-  /** Its current term. */
+  /** The node's current term. */
   readonly term?: number;
-  /** The leader that it follows, or null if it knows none. */
+  /** The id of the leader that the node follows; null if it knows of none. */
   readonly leaderId?: string | null;
-  /** The index of the last entry in its log. */
+  /** The index of the last entry in the node's log. */
   readonly lastIndex?: number;
-  /** The index of the last entry that it knows to be committed. */
+  /** The index of the last log entry that the node knows to be committed. */
   readonly commitIndex?: number;
-  /** The index of the last entry that it has applied. */
+  /** The index of the last log entry that the node has applied. */
   readonly appliedIndex?: number;
-  /** The index of the last entry in its snapshot. */
+  /** The index of the last log entry that the node's snapshot covers. */
   readonly snapshotIndex?: number;
-  /** The revision of its store. */
+  /** The current revision of the node's store. */
   readonly revision?: number;
-  /** The newest cluster version that it agrees to; left out if its release does not say. */
+  /** The highest cluster version that the node accepts; absent if it has not reported one. */
   readonly clusterVersionMax?: number;
-  /** The newest version of a program's own state machine that it declares. */
+  /** The highest version of the custom state machine that the node's program declares. */
   readonly machineVersionMax?: number;
-  /** The least by which its clock is ahead of the responding node's; negative if it is behind. */
+  /** At least how far the node's clock is ahead of the responding node's; negative if behind. */
   readonly clockSkewMs?: number;
-  /** Its memory quota; left out if it has none, or its release does not say. */
+  /** The node's own memory quota; absent if it has none, or has not reported it. */
   readonly quotaBytes?: number;
-  /** Its need as a learner, as in the list of members. */
+  /** What a learner needs to vote: a `connection` from the leader, the `log` or a larger `quota`. */
   readonly waitsFor?: "connection" | "log" | "quota";
   /**
-   * Its machine; left out until it has reported that, and by earlier releases.
+   * The state of the node's machine; absent until it is reported, and in earlier releases.
    * @see {@linkcode HostJson}
    */
   readonly host?: TypeOf<"Host">;
@@ -290,133 +294,144 @@ export interface NodeStatusJson extends TypeOf<"NodeStatus"> {
 
 /** The machine of a node. */
 export interface HostJson extends TypeOf<"Host"> {
-  /** Its wall clock, in milliseconds since 1970. */
+  /** The node's wall clock when it made this report, in milliseconds since 1970. */
   readonly timeMs: number;
   /**
-   * Its `--backup-dir`; left out without one, and until the node has reached a majority.
+   * The state of the node's `--backup-dir`; absent without one, or until it reaches a majority.
    * @see {@linkcode BackupDirectoryJson}
    */
   readonly backups?: TypeOf<"BackupDirectory">;
-  /** The certificate of the node's chain that expires first; left out without TLS. */
+  /** The certificate in the node's chain that expires first; absent without TLS. */
   readonly certificate?: {
     /** The subject of the certificate. */
     readonly subject: string;
-    /** The end of its validity, in milliseconds since 1970. */
+    /** When the certificate expires, in milliseconds since 1970. */
     readonly expiresMs: number;
   };
-  /** The credentials whose files the node cannot use, so that it keeps the old ones. */
+  /** The credentials, such as `secret`, whose new files are unusable, so the old ones stay in use. */
   readonly unusable: readonly string[];
-  /** The faults of the credentials that the node uses, each with its cause. */
+  /** Problems with the certificates or secret in use, for which others may reject them. */
   readonly faults: readonly string[];
-  /** Whether other machines can reach the port. */
+  /** Whether the node listens on more than loopback, so that other machines can reach it. */
   readonly isReachable: boolean;
-  /** The protections that are off although other machines can reach the port. */
+  /** Which of authentication (`tokens`) and `tls` are not required; empty unless `isReachable`. */
   readonly lacks: readonly ("tokens" | "tls")[];
-  /** Whether its disk is full. */
+  /** Whether the node's disk is full or nearly full. */
   readonly shortOfRoom: boolean;
-  /** Its disk as last measured; left out before that, and without a data directory. */
+  /** The latest measurement of disk space; absent before the first, or without a data directory. */
   readonly disk?: {
-    /** The size of the data directory. */
+    /** The total size of the files in the data directory. */
     readonly usedBytes: number;
-    /** The space that log and snapshots may need. */
+    /** The disk space that the log and snapshots may need at the store's current size. */
     readonly boundBytes: number;
-    /** The free space; left out unless the node has the permission `--allow-sys=statfs`. */
+    /** The free space on the disk; absent unless the node runs with `--allow-sys=statfs`. */
     readonly freeBytes?: number;
   };
-  /** The memory of its process; left out by earlier releases. */
+  /** The memory use and limits of the node's process; earlier releases omit it. */
   readonly process?: {
-    /** The resident memory. */
+    /** The resident set size (RSS) of the node's process. */
     readonly residentBytes: number;
-    /** The memory that the process may use. */
+    /** The amount of memory that the process may use. */
     readonly residentBytesMax: number;
-    /** The used part of V8's heap. */
+    /** The amount of V8's heap that is in use. */
     readonly heapBytes: number;
-    /** The limit of that heap. */
+    /** The size limit of V8's heap. */
     readonly heapBytesMax: number;
   };
-  /** The typical time of a sync in the last five minutes; left out after few syncs. */
+  /** The median duration of log syncs over the last five minutes; absent if there were too few. */
   readonly syncMs?: number;
-  /** The quota that fits its memory; left out unless it keeps a larger one for the store. */
+  /** How long the node has been waiting for a disk sync; absent below five seconds. */
+  readonly pendingSyncMs?: number;
+  /** How long this leader has had pending entries and committed none; absent below five seconds. */
+  readonly pendingCommitMs?: number;
+  /** Connected followers that are behind and have stored nothing for five seconds; absent if none. */
+  readonly stalledFollowers?: readonly {
+    /** The member id of the follower. */
+    readonly id: string;
+    /** The number of milliseconds for which the follower has been behind and stored no entry. */
+    readonly stalledMs: number;
+  }[];
+  /** The quota that fits the node's memory. Present only if the store's size forces a larger one. */
   readonly fittingQuotaBytes?: number;
-  /** The history that it keeps when it leads; left out by earlier releases. */
+  /** The limits on the history that this node applies as leader; earlier releases omit it. */
   readonly retention?: {
-    /** The age at which history is compacted. */
+    /** The age in milliseconds at which old revisions are compacted. */
     readonly ageMsMax: number;
-    /** The most revisions. */
+    /** The number of revisions to keep in the history. Older ones are compacted. */
     readonly revisionsMax: number;
-    /** The most memory; the quota may allow less. It is 0 while the disk is full. */
+    /** The memory limit of the history; the quota may allow less. It is 0 while the disk is full. */
     readonly bytesMax: number;
   };
-  /** The state of a program's machine that it cannot save; left out if it can. */
+  /** Why the node cannot save the state of its custom state machine; absent if it can. */
   readonly unsavedState?: {
-    /** The cause, with the value or the function of the program. */
+    /** Why saving failed, naming the value or function of the program that caused it. */
     readonly reason: string;
-    /** Whether the program has lost the state, so that only a replay of the log brings it back. */
+    /** Whether the program has also lost its state, which only replaying the log can restore. */
     readonly isLost: boolean;
   };
-  /** The members whose contents it has seen to differ; left out if there are none. */
+  /** Present if the node has seen that the members' stores have different contents. */
   readonly difference?: {
-    /** The members, grouped by their contents. */
+    /** The members, grouped by equal contents. A group with a majority of the voters comes first. */
     readonly sides: readonly {
-      /** The ids of members with equal contents. */
+      /** The ids of members whose stores have equal contents. */
       readonly members: readonly string[];
     }[];
-    /** Whether the first side is a majority of the voters, so that the others stop. */
+    /** Whether the first group is a majority of the voters. If so, the other members shut down. */
     readonly hasMajority: boolean;
-    /** The revision at which all members last agreed; left out if they have not since the node's start. */
+    /** The last revision at which all members agreed; absent if none since the node started. */
     readonly agreedRevision?: number;
   };
 }
 
 /** Response to `GET /cluster/status`. */
 export interface ClusterStatusAnswer extends ResponseOf<"status"> {
-  /** The cluster's id, the same for all its nodes. */
+  /** The id of the cluster, which is the same on all its nodes. */
   readonly clusterId: string;
-  /** The id that no other store has, not even one with the same settings; from cluster version 6 on. */
+  /** An id that even identically configured stores do not share; from cluster version 6 on. */
   readonly storeId?: string;
-  /** The responding node. */
+  /** The id of the responding node. */
   readonly nodeId: string;
-  /** The leader that it follows, or null if it knows none. */
+  /** The id of the leader that the responding node follows; null if it knows of none. */
   readonly leaderId: string | null;
-  /** Its current term. */
+  /** The current term of the responding node. */
   readonly term: number;
   /**
-   * All members, including the responding node.
+   * The status of every member, including the responding node.
    * @see {@linkcode NodeStatusJson}
    */
   readonly nodes: readonly TypeOf<"NodeStatus">[];
-  /** The version of the data, which decides the releases that can be members. */
+  /** The version of the replicated state. Releases that do not know it cannot be members. */
   readonly clusterVersion?: number;
-  /** The version of a program's own state machine, if the cluster replicates one. */
+  /** The version of the custom state machine, if the cluster replicates one. */
   readonly machineVersion?: number;
   /**
-   * The memory of the responding node's store; nodes of earlier releases leave it out.
+   * The memory use and quota of the responding node's store; earlier releases omit it.
    * @see {@linkcode MemoryJson}
    */
   readonly memory?: TypeOf<"Memory">;
-  /** Whether the responding node's disk is full; left out if it is not. */
+  /** True if the responding node's disk is full or nearly full; absent otherwise. */
   readonly shortOfRoom?: boolean;
   /**
-   * The scheduled backups; left out if no connected member has `--backup-dir`.
+   * The state of scheduled backups; absent if no connected member has `--backup-dir`.
    * @see {@linkcode BackupsJson}
    */
   readonly backups?: TypeOf<"Backups">;
-  /** The tokens in the last tenth of their life, and in its last week; left out if there are none. */
+  /** Tokens with at most a tenth of their lifetime and at most a week left; absent if none. */
   readonly expiringTokens?: TypeOf<"ExpiringTokens">;
-  /** The beginnings of the responding node's troubles; left out if it has none of them. */
+  /** When each current problem of the responding node started; absent if there is none. */
   readonly since?: {
     /**
-     * The time since which it has known no leader.
+     * Since when the responding node has known no leader; absent if it knows one.
      * @see {@linkcode Onset}
      */
     readonly leaderless?: TypeOf<"Onset">;
     /**
-     * The time since which the `level` of its memory has been `high`, or `full`.
+     * Since when `memory.level` has been at its current `high` or `full`; absent if it is `ok`.
      * @see {@linkcode Onset}
      */
     readonly memory?: TypeOf<"Onset">;
     /**
-     * The time since which its disk has been full.
+     * Since when the responding node's disk has been full or nearly full; absent if it is not.
      * @see {@linkcode Onset}
      */
     readonly shortOfRoom?: TypeOf<"Onset">;
@@ -425,27 +440,27 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
 
 /** Response to `GET /health`: status 200 if the node can serve requests, 503 if not. */
 export interface HealthAnswer extends ResponseOf<"health"> {
-  /** `ok` if the node can serve requests. */
+  /** `ok` if the node can serve requests; otherwise `unavailable`, with HTTP status 503. */
   readonly status: "ok" | "unavailable";
-  /** The responding node. */
+  /** The id of the responding node. */
   readonly nodeId: string;
-  /** The cluster it belongs to; nodes of earlier releases leave it out. */
+  /** The id of the node's cluster; absent while the node is joining, and in earlier releases. */
   readonly clusterId?: string;
-  /** The id of its store, once the node knows one. */
+  /** The id of the node's store; absent until the node knows it. */
   readonly storeId?: string;
-  /** Its role in its term. */
+  /** The node's Raft role in its current term. */
   readonly role: "follower" | "pre_candidate" | "candidate" | "leader" | "learner";
-  /** The leader that it follows, or null if it knows none. */
+  /** The id of the leader that the node follows; null if it knows of none. */
   readonly leaderId: string | null;
-  /** The reason of `unavailable`. */
+  /** Why the node is unavailable, such as `no_leader`, `disk_stalled` or `no_commits`. */
   readonly reason?: string;
-  /** With the reason `joining`: what the node waits for, once it has logged that. */
+  /** If `reason` is `joining`: what keeps the node from joining, once it has logged that. */
   readonly problem?: string;
-  /** Whether its disk is full: it may refuse writes. Left out if it is not. */
+  /** True if the node's disk is full or nearly so, and writes may be refused; else absent. */
   readonly shortOfRoom?: boolean;
-  /** Whether the store has reached its memory quota and refuses to grow. Left out if not. */
+  /** True if the store has reached its memory quota and refuses to grow; absent otherwise. */
   readonly quotaFull?: boolean;
-  /** The status as etcd's clients read it: `true` or `false`. */
+  /** The same as `status`, in the form that etcd's clients read: the string `true` or `false`. */
   readonly health?: string;
 }
 
@@ -464,6 +479,7 @@ export interface HealthAnswer extends ResponseOf<"health"> {
  *   - `timeMs: integer`
  *   - `leaderId: string`
  *   - `term: integer`
+ *   - `reason?: string`
  * - Or:
  *   - `kind: 'peer_up'`
  *   - `timeMs: integer`
@@ -481,68 +497,68 @@ export type EventJson = TypeOf<"Event">;
 export interface NodeAnswer extends ResponseOf<"node"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
-  /** The first readable revision, or 0 if all are readable. */
+  /** The oldest revision that can still be read; 0 if nothing has been compacted. */
   readonly compactRevision: number;
   /** The node's wall clock, in milliseconds since 1970. */
   readonly timeMs: number;
-  /** The time since the node last applied an entry. */
+  /** The number of milliseconds since the node last applied a log entry. */
   readonly idleMs: number;
-  /** The union of the caller's roles; everything if the cluster requires no token. */
+  /** The combined permissions of the caller's roles; everything if authentication is off. */
   readonly permissions: {
-    /** The prefixes of the keys that it may read; an empty one stands for all keys. */
+    /** The prefixes of the keys that may be read; an empty string stands for all keys. */
     readonly read: readonly string[];
-    /** The prefixes of the keys that it may write. */
+    /** The prefixes of the keys that may be written; an empty string stands for all keys. */
     readonly write: readonly string[];
-    /** Its rights to operate the cluster. */
+    /** The administrative rights that are granted, such as `members` to change the membership. */
     readonly rights:
       readonly ("members" | "snapshots" | "compaction" | "tokens" | "metrics" | "audit")[];
   };
-  /** The name of the caller's token; left out if the cluster requires none. */
+  /** The name of the caller's access token; absent if authentication is off. */
   readonly tokenName?: string;
   /**
-   * The latest events since the node started, oldest first.
+   * The latest events since the node started (at most 100), oldest first.
    * @see {@linkcode EventJson}
    */
   readonly events: readonly TypeOf<"Event">[];
-  /** The room of the history; left out while the node does not know the leader's limits. */
+  /** The limits and memory use of the history; absent until the leader's limits are known. */
   readonly history?: {
-    /** The limits of the leader. */
+    /** The limits on the history that are configured on the leader. */
     readonly retention: {
-      /** The age at which history is compacted. */
+      /** The age in milliseconds at which old revisions are compacted. */
       readonly ageMsMax: number;
-      /** The most revisions. */
+      /** The number of revisions to keep in the history. Older ones are compacted. */
       readonly revisionsMax: number;
-      /** The most memory; the quota may allow less. It is 0 while the disk is full. */
+      /** The memory limit of the history; the quota may allow less. It is 0 while the disk is full. */
       readonly bytesMax: number;
     };
     /**
-     * The memory of the node's store.
+     * The memory use and quota of the responding node's store.
      * @see {@linkcode MemoryJson}
      */
     readonly memory: TypeOf<"Memory">;
-    /** Whether the history is too large or too long, so that the leader compacts it. */
+    /** Whether the history uses too much memory or has too many revisions, and will be compacted. */
     readonly isOverLimit: boolean;
   };
 }
 
 /** The activity of a node since the previous sample. */
 export interface SampleJson extends TypeOf<"Sample"> {
-  /** The time since the sample was taken. */
+  /** The number of milliseconds since the sample was taken. */
   readonly ageMs: number;
-  /** The revisions that the node applied: the writes of the whole cluster. */
+  /** The rate at which the node applied revisions, which is the whole cluster's write rate. */
   readonly revisionsPerSecond: number;
-  /** The requests that the node answered, without those that only observe it. */
+  /** The rate of requests to this node, ignoring routes that health checks and dashboards poll. */
   readonly requestsPerSecond: number;
-  /** The mean duration of these requests; null without any. */
+  /** The mean duration of the requests in `requestsPerSecond`; null if there were none. */
   readonly requestMs: number | null;
-  /** The mean time to write and sync a batch of the log; null without any. */
+  /** The mean time to write and sync one batch of the log; null if there was no batch. */
   readonly fsyncMs: number | null;
 }
 
 /** Response to `GET /v1/node/samples`. */
 export interface SamplesAnswer extends ResponseOf<"samples"> {
   /**
-   * The latest samples, oldest first.
+   * One sample for about every two seconds of the last five minutes, oldest first.
    * @see {@linkcode SampleJson}
    */
   readonly samples: readonly TypeOf<"Sample">[];

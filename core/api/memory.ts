@@ -8,15 +8,15 @@ import type { TypeOf } from "./shape.ts";
 
 /** The memory of a store, and its limit. */
 export interface MemoryJson extends TypeOf<"Memory"> {
-  /** The memory of everything that the store keeps. */
+  /** The memory that the store uses for keys, history, cached replies, leases, roles and tokens. */
   readonly usedBytes: number;
-  /** The part of it that compaction can free. */
+  /** The part of `usedBytes` that is history, which compaction can free. */
   readonly historyBytes: number;
-  /** The part of it that leases take; nodes of earlier releases leave it out. */
+  /** The part of `usedBytes` that leases use; earlier releases omit it. */
   readonly leaseBytes?: number;
-  /** The smallest quota of the members, without learners that wait for a larger one. */
+  /** The quota in effect: the smallest of any member, ignoring learners that need a larger one. */
   readonly quotaBytes: number;
-  /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
+  /** `high` once usage without history reaches 80% of the quota; `full` if growth is refused. */
   readonly level: "ok" | "high" | "full";
 }
 

@@ -6,6 +6,12 @@
 // the table would become `any`, a spread would be dropped, and a doc comment of several lines
 // would break its field.
 //
+// The one-line doc comment on a field of a response is its description, both in editors and in
+// /openapi.json. `deno task build reference` copies these comments to
+// server/openapi/field_descriptions.ts, so they add nothing to a client bundle. An included field
+// keeps its description, unless the comment on `"..."` replaces it: "`revision`: The later one."
+// For the fields of a request, /openapi.json shows the descriptions of the node's validators.
+//
 // Separate declarations would drift apart. A schema library cannot hold the table, because `core/`
 // and `client/` import no package. So every client bundle contains the table, and the node keeps
 // its own validators, which tests compare with it.
@@ -13,7 +19,8 @@
 // To add an operation, follow `history` for a read, or `increment` for a write:
 //
 // 1. Add a row to the file of its subject in `operations/`. Give a nested object a name in the
-//    shapes of that file. With `header: "Idempotent"`, the client can retry a write safely.
+//    shapes of that file, and each field of the response a doc comment. With `header: "Idempotent"`,
+//    the client can retry a write safely.
 // 2. Export `operation(name, …)` under the same name from a module that server/operations/routes.ts
 //    lists. `fields` has a validator with a description for each field. `failures` lists the error
 //    codes beyond those of common fields. `call` returns a `readCall`, `writeCall` or `txnCall`.
@@ -34,6 +41,15 @@
 //
 // A write that no transaction can express also needs a command: see
 // core/kv/commands/command_table.ts.
+//
+// To add a field to a response, such as that of `status`:
+//
+// 1. Add it to its row or shape in `operations/`, with a doc comment. Make it optional with `?`,
+//    because the client also checks the responses of nodes of earlier releases.
+// 2. Fill it in on the node: in server/operations/, or for `status` and `health` in
+//    server/service/reports/.
+// 3. Run `deno task build reference`, and then `deno task test:only tests/core/api_types_test.ts`.
+//    That test names each public type, such as `HostJson`, that must repeat the field.
 
 import { ACCESS_OPERATIONS, ACCESS_SHAPES, type Right } from "./operations/access.ts";
 import { CLUSTER_OPERATIONS, CLUSTER_SHAPES } from "./operations/cluster.ts";

@@ -17,5 +17,5 @@ Deno.test("deno doc shows the fields of a result, with their comments", async ()
   const args = ["doc", "--filter=PutAnswer", "client/mod.ts"];
   const shown = await runOrThrow(Deno.execPath(), args, { cwd: CHECKOUT });
   assertStringIncludes(shown, "readonly modRevision: number\n");
-  assertStringIncludes(shown, "The revision of its last change.");
+  assertStringIncludes(shown, "The revision at which the key was last written.");
 });
