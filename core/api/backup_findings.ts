@@ -92,20 +92,22 @@ function otherStore(found: readonly Found[], { hasId }: { readonly hasId: boolea
       kind: "backup",
       level: "critical",
       problem: setBack
-        ? `The store was set back, and has lost the history of the backups ${store} (${newest}).`
-        : `The store began empty, beside the backups of the store ${store} (${newest}).`,
+        ? `The store was set back to an older state: the backups ${store} (${newest}) hold ` +
+          "writes that it no longer has."
+        : `The store began empty, but backups of the earlier store ${store} exist (${newest}).`,
       remedy: "First save the running store with raftkv snapshot save FILE. " +
         "If the data was lost, stop all nodes, move their data aside, and run " +
         `raftkv snapshot restore ${file} for each, with --data, --id and --cluster; ` +
-        `the file is on ${nodeId}. If not, ${removal}`,
+        `the file is on ${nodeId}. If no data was lost, ${removal}`,
     };
   }
   const what = kind === "other" ? `of another store, ${store},` : "that name no store";
   return {
     ...WARNING,
-    problem: `Backups ${what} stay on ${holdersOf(found)} (${newest}).`,
+    problem: `Backups ${what} remain on ${holdersOf(found)} (${newest}).`,
     remedy: kind === "uncertain" && !hasId
-      ? "No node deletes them. Let the cluster reach version 6, and then remove them."
+      ? "No node deletes them. Let the cluster reach version 6, which gives the store an id, " +
+        "and then remove them."
       : `No node deletes them. Once you do not need them, ${removal}`,
   };
 }

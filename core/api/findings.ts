@@ -89,9 +89,10 @@ function silentMembers(
       problem: `There is no majority without ${silent.map(({ id }) => id).join(", ")}.`,
       remedy: "Start the members, or check the network to them. Only if their data is lost, " +
         (machineVersion === undefined
-          ? "run raftkv recover on one that has it. "
-          : "run raftkv snapshot save --stale at one that has it, and restore that. ") +
-        "Choose the one whose last entry has the highest term, and then the highest index: " +
+          ? "run raftkv recover on a member that still has its data. "
+          : "run raftkv snapshot save --stale on a member that still has its data, and restore " +
+            "that backup. ") +
+        "Choose the member whose last entry has the highest term, and then the highest index: " +
         "raftkv wal verify shows both.",
       ...since && { since },
     }];
@@ -123,10 +124,10 @@ function differentContents({ nodes }: ClusterStatusAnswer): readonly Finding[] {
         "copy. Test the memory of the hosts, find out which side is wrong, and replace that " +
         "side: see docs/troubleshooting.md#a-replica-that-differs."
       : "No side has a majority, so all keep serving. Do not start a missing voter yet: it may copy " +
-        "the wrong side and outvote the sound one. Save each side with raftkv snapshot save FILE " +
+        "the wrong side and outvote the correct one. Save each side with raftkv snapshot save FILE " +
         "--node URL, and find the wrong one by a diff of raftkv export --stale --node URL. Stop its " +
         "nodes, as with systemctl stop raftkv. Only then start the others, and replace that side. " +
-        "If the remaining nodes are not a majority, run raftkv recover on the sound side.",
+        "If the remaining nodes are not a majority, run raftkv recover on the correct side.",
   }];
 }
 
@@ -204,8 +205,8 @@ function certificate({ host, nodeId }: Machine): readonly Finding[] {
     kind: "certificate",
     level: leftMs < EXPIRY_CRITICAL_MS ? "critical" : "warning",
     problem: `The certificate "${subject}" in the chain of ${nodeId} ${when}.`,
-    remedy: "Renew it with raftkv certs --renew or at your CA, unless it is that of a CA. " +
-      "In that case, change the CA: see docs/security.md. The node needs no restart.",
+    remedy: "Renew it with raftkv certs --renew or at your CA. If it is the CA's own " +
+      "certificate, change the CA: see docs/security.md. The node needs no restart.",
   }];
 }
 
@@ -215,9 +216,10 @@ function credentials({ host, nodeId }: Machine): readonly Finding[] {
   return [
     ...unusable.map((what) => ({
       ...finding,
-      problem: `${nodeId} cannot use its new ${what}, and keeps the old until it stops.`,
+      problem:
+        `${nodeId} cannot use its new ${what}, and keeps using the previous version until it stops.`,
       remedy:
-        'Correct the files before its next start: its log gives the cause at "keeps the old".',
+        'Correct the files before its next start: for the cause, search its log for "keeps the old".',
     })),
     ...faults.map((fault) => ({
       ...finding,
@@ -353,7 +355,7 @@ function syncs({ host, nodeId }: Machine): readonly Finding[] {
     kind: "sync",
     level: "warning",
     problem: `The disk of ${nodeId} takes ${Math.round(host.syncMs)} ms for a sync.`,
-    remedy: "Move its data to a faster disk, or other programs off this one.",
+    remedy: "Move its data to a faster disk, or move other programs off this disk.",
   }];
 }
 

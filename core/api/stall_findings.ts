@@ -22,7 +22,8 @@ function pendingCommit({ id, host }: NodeStatusJson): readonly Finding[] {
     kind: "sync",
     level: "critical",
     problem: `Entries wait at the leader ${id}, and none has been committed for ${age}.`,
-    remedy: "A write needs the disks of a majority. Mend the members that the other findings name.",
+    remedy:
+      "A write must reach the disks of a majority. Fix the members that the other warnings name.",
   }];
 }
 
@@ -33,7 +34,8 @@ function pendingSync({ id, host }: NodeStatusJson): readonly Finding[] {
     kind: "sync",
     level: "warning",
     problem: `The disk of ${id} has not finished a sync for ${describeAge(host.pendingSyncMs)}.`,
-    remedy: "Check its volume, the free space and the kernel's log. It goes on when the sync ends.",
+    remedy:
+      "Check the volume, its free space and the kernel log. The node resumes when the sync ends.",
   }];
 }
 

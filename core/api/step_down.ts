@@ -3,7 +3,7 @@
 import type { StepDownReason } from "../raft/state.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
-  no_quorum: "no majority has answered it for an election timeout",
+  no_quorum: "no majority has responded to it within an election timeout",
   slow_disk: "its disk is much slower than those of its followers",
   stalled_disk: "its disk has stalled",
   transfer: "it has handed its leadership over",
