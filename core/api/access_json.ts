@@ -1,8 +1,9 @@
-// The types of roles, tokens and the audit. They repeat the fields of the table in operations/.
+// Public types for roles, access tokens and auditing. They repeat the fields of the table in
+// operations/, for the reason that json.ts gives.
 
 import type { ResponseOf, TypeOf } from "./shape.ts";
 
-/** The content of a role. */
+/** Body of `PUT /v1/roles/{name}`: the permissions of a role. An omitted list counts as empty. */
 export interface RoleBody extends Partial<TypeOf<"Permissions">> {
   /** The prefixes of the keys that may be read; an empty string stands for all keys. */
   readonly read?: readonly string[];
@@ -13,7 +14,7 @@ export interface RoleBody extends Partial<TypeOf<"Permissions">> {
     readonly ("members" | "snapshots" | "compaction" | "tokens" | "metrics" | "audit")[];
 }
 
-/** A role. */
+/** A role: a named set of permissions that access tokens can be given. */
 export interface RoleJson extends TypeOf<"Role"> {
   /** The prefixes of the keys that may be read; an empty string stands for all keys. */
   readonly read: readonly string[];
@@ -26,7 +27,7 @@ export interface RoleJson extends TypeOf<"Role"> {
   readonly name: string;
 }
 
-/** A token, without its secret. */
+/** An access token as the API lists it, without its secret. */
 export interface TokenJson extends TypeOf<"Token"> {
   /** The name of the access token, which is not secret. */
   readonly name: string;
@@ -38,7 +39,7 @@ export interface TokenJson extends TypeOf<"Token"> {
   readonly commonName?: string;
 }
 
-/** A token that was just created. */
+/** A newly created access token, including the secret that is returned only this once. */
 export interface NewTokenAnswer extends Omit<ResponseOf<"createToken">, "revision"> {
   /** The name of the access token, which is not secret. */
   readonly name: string;
@@ -52,7 +53,7 @@ export interface NewTokenAnswer extends Omit<ResponseOf<"createToken">, "revisio
   readonly token: string;
 }
 
-/** The switches of a cluster. */
+/** The cluster-wide settings that turn authentication and auditing on or off. */
 export interface AuthSettings extends TypeOf<"AuthSettings"> {
   /** Whether authentication is on, so that requests need an access token. */
   readonly enabled: boolean;
@@ -60,7 +61,7 @@ export interface AuthSettings extends TypeOf<"AuthSettings"> {
   readonly audit: boolean;
 }
 
-/** The response of `GET /v1/auth`. */
+/** Response to `GET /v1/auth`: the cluster's auth settings, and the caller's own token. */
 export interface AuthAnswer extends ResponseOf<"auth"> {
   /** Whether authentication is on, so that requests need an access token. */
   readonly enabled: boolean;
@@ -73,7 +74,7 @@ export interface AuthAnswer extends ResponseOf<"auth"> {
   readonly token: TypeOf<"Token"> | null;
 }
 
-/** The origin of a change. */
+/** Who changed a key, when and from where, as recorded while auditing is on. */
 export interface AuthorJson extends TypeOf<"Author"> {
   /** When the change was made, by the leader's clock (RFC 3339). */
   readonly time: string;
@@ -85,7 +86,7 @@ export interface AuthorJson extends TypeOf<"Author"> {
   readonly requestId: string;
 }
 
-/** The response of `GET /v1/audit/key`. */
+/** Response to `GET /v1/audit/key`: who last changed a key. */
 export interface LastChangeAnswer extends ResponseOf<"lastChange"> {
   /** The revision at which the key was last written. */
   readonly modRevision: number;

@@ -1,10 +1,14 @@
 /**
- * The address behind a node's URL, for clients and peers. Any release may change these names.
+ * Extracts the host and port from a node's URL, for clients and peers. This module is internal, so
+ * any release may change it.
  *
  * @module
  */
 
-/** Returns the host of an HTTP or WebSocket URL without brackets, and its port. */
+/**
+ * Returns the host, without IPv6 brackets, and the port of an HTTP or WebSocket URL. The port is 80
+ * or 443 if the URL has none.
+ */
 export function addressOf(
   { hostname, port, protocol }: Readonly<Record<"hostname" | "port" | "protocol", string>>,
 ): { host: string; port: number } {

@@ -1,4 +1,4 @@
-// The troubles of a cluster's scheduled backups.
+// Health findings about a cluster's scheduled backups.
 
 import { describeAge, isBackupOverdue, type OtherBackupsJson } from "./backups.ts";
 import type { Finding } from "./finding.ts";
@@ -14,7 +14,7 @@ const WARNING = { kind: "backup", level: "warning" } as const;
 
 function schedule({ backups, nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
   if (backups === undefined) {
-    // A cluster that only its own machine can reach is a trial.
+    // If no other machine can reach the cluster, it is probably a local test that needs no backups.
     if (!nodes.some(({ host }) => host?.isReachable)) return [];
     const remedy = `Start the nodes with ${nameSetting("--backup-dir")}.`;
     return [{ ...WARNING, problem: "No member writes scheduled backups.", remedy }];
@@ -67,7 +67,7 @@ function otherStores({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[
   const all = nodes.flatMap(({ id: nodeId, host }): readonly Found[] => {
     if (host?.backups === undefined) return [];
     const { others, path: directory } = host.backups;
-    // Lost stores come first.
+    // A node lists the stores of kind `lost` last. Their findings should come first.
     return others.toReversed().map((other) => ({ ...other, nodeId, directory }));
   });
   return Array.from(

@@ -2,7 +2,7 @@
 
 import type { TypeOf } from "./shape.ts";
 
-/** The scheduled backups of a cluster. */
+/** The state of a cluster's scheduled backups, as `GET /cluster/status` reports it. */
 export interface BackupsJson extends TypeOf<"Backups"> {
   /** The time between scheduled backups. If the members' settings differ, the shortest. */
   readonly intervalMs: number;
@@ -24,7 +24,7 @@ export interface BackupsJson extends TypeOf<"Backups"> {
   }[];
 }
 
-/** The directory of one node's scheduled backups. */
+/** The contents of one node's `--backup-dir`, as `GET /cluster/status` reports them. */
 export interface BackupDirectoryJson extends TypeOf<"BackupDirectory"> {
   /** The absolute path of the backup directory on the node's machine. */
   readonly path: string;
@@ -48,7 +48,10 @@ export interface BackupDirectoryJson extends TypeOf<"BackupDirectory"> {
   };
 }
 
-/** The backups in it that are not certainly of the running store. */
+/**
+ * A group of backups in a node's backup directory that the node does not treat as its own. They are
+ * of another store, of an unknown store, or of a history that the running store has lost.
+ */
 export interface OtherBackupsJson extends TypeOf<"OtherBackups"> {
   /** The store that these backups were taken of, as `raftkv snapshot list` names it. */
   readonly store: string;
@@ -66,12 +69,15 @@ export interface OtherBackupsJson extends TypeOf<"OtherBackups"> {
   readonly ageMs: number;
 }
 
-/** Whether the newest backup is older than two intervals, so that at least one is missing. */
+/** Whether the newest backup is more than two backup intervals old, so at least one was missed. */
 export function isBackupOverdue({ last, intervalMs }: BackupsJson): boolean {
   return last !== null && last.ageMs > 2 * intervalMs;
 }
 
-/** Returns a duration in its largest unit that gives at least two: `45 s`, `17 min`, `3 h`, `9 d`. */
+/**
+ * Formats a duration, rounded down, as in `45 s`, `17 min`, `3 h` or `9 d`. It uses the largest unit
+ * in which the number is at least 2, or else seconds.
+ */
 export function describeAge(ageMs: number): string {
   const [unit, unitMs] = UNITS.find(([, unitMs]) => ageMs >= 2 * unitMs) ?? ["s", 1_000];
   return `${Math.floor(ageMs / unitMs)} ${unit}`;

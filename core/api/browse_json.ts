@@ -1,8 +1,9 @@
-// The types of folders, searches and differences. They repeat the fields of the table in operations/.
+// Public types for folder listings, searches and diffs. They repeat the fields of the table in
+// operations/, for the reason that json.ts gives.
 
 import type { ResponseOf, TypeOf } from "./shape.ts";
 
-/** The keys with a common prefix that ends in the delimiter. */
+/** A folder in a listing: it stands for all keys that share a prefix ending in the delimiter. */
 export interface FolderJson extends TypeOf<"Folder"> {
   /** The prefix that all keys in the folder share, including the closing delimiter. */
   readonly prefix: string;
@@ -14,7 +15,7 @@ export interface FolderJson extends TypeOf<"Folder"> {
   readonly memoryBytes?: number;
 }
 
-/** Response to `GET /v1/folder`. */
+/** Response to `GET /v1/folder`: one page of the keys and folders directly below a prefix. */
 export interface FolderAnswer extends ResponseOf<"folder"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
@@ -54,7 +55,7 @@ export interface FolderAnswer extends ResponseOf<"folder"> {
   readonly count: number;
 }
 
-/** Response to `GET /v1/search`. */
+/** Response to `GET /v1/search`: one page of the keys that match the search. */
 export interface SearchAnswer extends ResponseOf<"search"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
@@ -97,7 +98,7 @@ export interface ChangeJson extends TypeOf<"Change"> {
   readonly after: number;
 }
 
-/** Response to `GET /v1/diff`. Its `revision` is the later of the two. */
+/** Response to `GET /v1/diff`: the keys below a prefix that differ between two revisions. */
 export interface DiffAnswer extends ResponseOf<"diff"> {
   /** The later of the two revisions that are compared. */
   readonly revision: number;
@@ -112,7 +113,7 @@ export interface DiffAnswer extends ResponseOf<"diff"> {
   readonly count: number;
 }
 
-/** Response to `GET /v1/changes`. */
+/** Response to `GET /v1/changes`: one page of the revisions that changed keys below a prefix. */
 export interface ChangesAnswer extends ResponseOf<"changes"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;

@@ -1,6 +1,6 @@
-// The names of Deno KV databases, which client and node both check.
+// Validates the name of a Deno KV database. The client and the node apply the same rule.
 
-/** Whether a name has 1 to 64 letters, digits, `_`, `.` and `-`, and begins with neither of the last two. */
+/** Whether a name is 1 to 64 letters, digits, `_`, `.` or `-`, and does not start with `.` or `-`. */
 export function isDatabaseName(name: string): boolean {
   return /^\w[\w.-]{0,63}$/.test(name);
 }

@@ -1,13 +1,13 @@
 /**
- * The limit of Deno KV's messages, on which clients and nodes must agree. Any release may change this
- * name.
+ * The size limit for Deno KV requests over a WebSocket, on which clients and nodes must agree. This
+ * module is internal, so any release may change it.
  *
  * @module
  */
 
 /**
- * The size of the largest read or write of Deno KV that a node takes as a message; a larger one needs
- * HTTP. A node translates a read of this size in one step, and a larger message would delay the calls
- * behind it on its WebSocket.
+ * The largest Deno KV read or write request that a node accepts as a WebSocket message. Larger
+ * requests must use HTTP. A node translates a read request of this size without yielding, and a
+ * larger message would delay the calls queued behind it on the same WebSocket.
  */
 export const MESSAGE_BYTES_MAX = 32_768;

@@ -1,12 +1,12 @@
-// All failures of a request, in one table that server, client, documents and tests read.
+// The table of all error codes of the API. The server, the client, the manual and the tests use it.
 
 /**
- * The fate of a failed write. `not_applied`: it certainly had no effect. `unknown`: it may have
- * been applied, or may still be.
+ * Whether a failed write took effect. `not_applied` means that it certainly did not. `unknown` means
+ * that it may have been applied, or may still be applied later.
  */
 export type Outcome = "not_applied" | "unknown";
 
-/** One row of {@linkcode FAILURES}. */
+/** The properties of one error code in {@linkcode FAILURES}. */
 export interface FailureRow {
   /** The HTTP status of the response. */
   readonly status:
@@ -29,13 +29,13 @@ export interface FailureRow {
     | 507;
   /** Whether the same request, sent again later, may succeed. */
   readonly retryable: boolean;
-  /** The fate of the write, if it was one. */
+  /** If the failed request was a write: whether it may have taken effect anyway. */
   readonly outcome: Outcome;
-  /** Its cause, in one sentence. */
+  /** What the error means, in one sentence. It is also the default error message. */
   readonly meaning: string;
 }
 
-/** The stable name of a failure. */
+/** An error code of the API. Unlike messages, codes are stable, so programs can match on them. */
 export type FailureCode =
   | "invalid_json"
   | "invalid_body"
@@ -96,7 +96,7 @@ export type FailureCode =
   | "quota_exceeded"
   | "internal";
 
-/** Every failure: code, HTTP status, whether a retry may help, and the fate of the write. */
+/** Every error code, with its HTTP status, whether a retry may help, its write outcome and meaning. */
 export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   invalid_json: row(400, "The body is not valid JSON."),
   invalid_body: row(400, "The body is JSON, but not in the form that this route takes."),
@@ -194,7 +194,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   },
 };
 
-// The annotations let a bundler drop the table from a page that does not use it.
+// The annotations on these two functions let a bundler drop `FAILURES` if a bundle does not use it.
 // @__NO_SIDE_EFFECTS__
 function row(status: FailureRow["status"], meaning: string): FailureRow {
   return { status, retryable: false, outcome: "not_applied", meaning };
@@ -209,40 +209,40 @@ function retryable(
   return { status, retryable: true, outcome, meaning };
 }
 
-/** The JSON body of every failure. */
+/** The JSON body of an error response. */
 export interface FailureBody {
-  /** The failure, and its meaning for the request. */
+  /** Why the request failed, and whether to retry it. */
   readonly error: {
-    /** The stable name of the failure. */
+    /** The error code, which is stable so that programs can match on it. */
     readonly code: FailureCode;
-    /** One sentence for a person. */
+    /** A human-readable explanation, whose wording may change. */
     readonly message: string;
     /** Whether the same request, sent again later, may succeed. */
     readonly retryable: boolean;
-    /** The fate of the write, if it was one. */
+    /** If the failed request was a write: whether it may have taken effect anyway. */
     readonly outcome: Outcome;
-    /** With `compacted`: the first revision that can still be read. */
+    /** Only for the code `compacted`: the oldest revision that can still be read. */
     readonly compactRevision?: number;
   };
 }
 
-/** A request that failed for a reason of {@linkcode FAILURES}. */
+/** The error of a failed request, with one of the codes in {@linkcode FAILURES}. */
 export class ApiError extends Error {
   /** Always `KvFailure`, the name by which earlier releases knew this class. */
   override readonly name = "KvFailure";
-  /** The stable name of the failure. */
+  /** The error code, which is stable so that programs can match on it. */
   readonly code: FailureCode;
   /** Whether the same request, sent again later, may succeed. */
   readonly retryable: boolean;
-  /** The fate of the write, if it was one. */
+  /** If the failed request was a write: whether it may have taken effect anyway. */
   readonly outcome: Outcome;
 
   /**
-   * Creates the failure.
+   * Creates the error, and takes `retryable` from the code's row in {@linkcode FAILURES}.
    *
-   * @param code The stable name of the failure.
-   * @param message One sentence for a person; the table's meaning if not given.
-   * @param outcome The fate of the write, where the caller knows more than the table.
+   * @param code The error code.
+   * @param message A human-readable explanation; by default the `meaning` in that row.
+   * @param outcome Overrides the row's `outcome`, if the caller knows more about the write.
    */
   constructor(code: FailureCode, message?: string, outcome?: Outcome) {
     super(message ?? FAILURES[code].meaning);
@@ -252,12 +252,12 @@ export class ApiError extends Error {
   }
 }
 
-/** A read or watch of a revision that was compacted. */
+/** The error of a request, such as a read or a watch, for a revision that has been compacted. */
 export class CompactedFailure extends ApiError {
-  /** The first revision that can still be read. */
+  /** The oldest revision that can still be read. */
   readonly compactRevision: number;
 
-  /** Creates the failure. */
+  /** Creates an error with the code `compacted`. The default message names `compactRevision`. */
   constructor(compactRevision: number, message?: string) {
     super("compacted", message ?? `Revisions before ${compactRevision} were compacted.`);
     this.compactRevision = compactRevision;

@@ -1,20 +1,20 @@
-// The form in which a check of the cluster reports a trouble.
+// The type in which a health check reports a problem of the cluster.
 
 import type { TypeOf } from "./shape.ts";
 
 /**
- * The time at which a trouble began, or at which a node first saw it.
+ * The time at which a problem began, or at which a node first noticed it.
  *
  * Fields:
- * - `timeMs: integer` The time of the responding node's wall clock, in milliseconds since 1970.
- * - `ageMs: integer` The time that has passed since.
- * - `isExact: boolean` Whether the trouble began then. If not, the node first saw it then, and it may be older.
+ * - `timeMs: integer` The start time by the responding node's wall clock, in milliseconds since 1970.
+ * - `ageMs: integer` The number of milliseconds that have passed since the start time.
+ * - `isExact: boolean` Whether the problem began at `timeMs`. If false, the node only noticed it then.
  */
 export type Onset = TypeOf<"Onset">;
 
-/** A condition that harms the cluster, or will. */
+/** A problem that a health check found, which harms the cluster now or will later, and its remedy. */
 export interface Finding {
-  /** The subject of the check that found it. */
+  /** The category of the problem. */
   readonly kind:
     | "member"
     | "link"
@@ -31,12 +31,12 @@ export interface Finding {
     | "open_port";
   /** `critical` if requests fail already or will within days, or if data is at risk. */
   readonly level: "warning" | "critical";
-  /** The condition, as a sentence. */
+  /** What is wrong, as a sentence for the operator. */
   readonly problem: string;
-  /** The operator's next step, as a sentence. */
+  /** What the operator should do about the problem, in one or more sentences. */
   readonly remedy: string;
-  /** The member that is silent, or whose disk is short of space. */
+  /** The affected member, if the finding is that it does not respond or is short of disk space. */
   readonly nodeId?: string;
-  /** The beginning of the condition, if the node keeps track of it. */
+  /** When the problem began, if the responding node tracks that. */
   readonly since?: Onset;
 }

@@ -1,6 +1,6 @@
 /**
- * The troubles that the status of a cluster shows, each with its remedy. `raftkv health` and the
- * dashboard list them.
+ * Health checks that find problems in a cluster's status, and suggest a remedy for each.
+ * `raftkv health` and the dashboard list these findings.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import { HIGH_PART } from "../kv/memory/quota.ts";
 
 export type { Finding, Onset };
 
-/** Returns the findings in the status of a cluster, critical ones first. */
+/** Runs all health checks on a cluster's status, and returns the problems, critical ones first. */
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   const all = [
     ...differentContents(status),
@@ -32,26 +32,26 @@ export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
 }
 
 /**
- * Says since when a trouble has lasted, as in `Since 10:03 (5 min)`.
+ * Formats when a problem began and how long it has lasted, as in `Since 10:03 (5 min)`.
  *
- * @param time The time of the onset, in the reader's notation.
+ * @param time The start time, already formatted for the user.
  */
 export function describeOnset({ ageMs, isExact }: Onset, time: string): string {
   const age = describeAge(ageMs);
   return isExact ? `Since ${time} (${age})` : `Since ${time} or earlier (at least ${age})`;
 }
 
-/** A node and what is known of its machine. */
+/** A member and the status of its host: the input of the checks that look at one node at a time. */
 interface Machine {
   readonly nodeId: string;
   readonly host: HostJson | undefined;
   readonly shortOfRoom: boolean;
-  /** Known only for the responding node. */
+  /** Since when the disk has been full or nearly full. Known only for the responding node. */
   readonly shortOfRoomSince: Onset | undefined;
 }
 
 function machinesOf({ nodes, nodeId, shortOfRoom = false, since }: ClusterStatusAnswer): Machine[] {
-  // A node of an earlier release tells only of its own disk.
+  // An earlier release reports no `host`, only a top-level `shortOfRoom` for the responding node.
   return nodes.map(({ id, host }) => ({
     nodeId: id,
     host,
@@ -64,12 +64,18 @@ const DAY_MS = 86_400_000;
 const EXPIRY_WARNING_MS = 30 * DAY_MS;
 const EXPIRY_CRITICAL_MS = 7 * DAY_MS;
 
-/** Every write waits for a sync, which a sound disk finishes in a small part of this time. */
+/** Slower syncs cause a warning, since every write waits for one. A healthy disk is far faster. */
 const SYNC_MS_MAX = 100;
 
-/** A node with a full store stays below 80% of its memory, except in a burst of large requests. */
+/**
+ * The fraction of its memory limit above which a process gets a warning. Even with a full store, a
+ * node stays below 80%, except during a burst of large requests.
+ */
 const RESIDENT_PART_MAX = 0.9;
-/** V8 gives up before its limit, which includes the young generation. */
+/**
+ * The fraction of V8's heap limit above which a process gets a warning. V8 runs out of memory before
+ * it reaches that limit, because the limit includes the young generation.
+ */
 const HEAP_PART_MAX = 0.8;
 
 function silentMembers(
@@ -77,11 +83,11 @@ function silentMembers(
 ): readonly Finding[] {
   const members = nodes.filter(({ waitsFor }) => waitsFor === undefined);
   const silent = members.filter(({ reachable }) => !reachable);
-  // A new node that has received no entry yet knows no members.
+  // `silent.length > 0` excludes a new node that has received no entry, and so lists no members.
   if (leaderId === null && silent.length > 0 && 2 * silent.length >= members.length) {
     const oldestFirst = silent.flatMap(({ silentSince }) => silentSince ?? [])
       .sort((one, other) => other.ageMs - one.ageMs);
-    // The majority ended when half of the members had fallen silent.
+    // The majority was lost at the time when half of the members had become unreachable.
     const since = oldestFirst[Math.ceil(members.length / 2) - 1];
     return [{
       kind: "member",
@@ -229,7 +235,7 @@ function credentials({ host, nodeId }: Machine): readonly Finding[] {
   ];
 }
 
-/** The finding is never critical, because a token may be meant to expire. */
+/** Warns of tokens that expire soon. This is never critical, because the expiry may be intended. */
 function tokens({ expiringTokens }: ClusterStatusAnswer): readonly Finding[] {
   if (expiringTokens === undefined) return [];
   const { count, leftMs, names } = expiringTokens;
@@ -287,7 +293,11 @@ function quota({ memory, nodes, since }: ClusterStatusAnswer): readonly Finding[
   }];
 }
 
-/** Names the members whose quota is the cluster's. That of a member that is down still counts. */
+/**
+ * Returns the end of a remedy that says where to raise the quota, such as ` on n2`. It names the
+ * members whose own quota equals `bytes`, the cluster's quota. If no member reports that quota, it
+ * names the unreachable members, because their quotas still count.
+ */
 function whereQuotaIsSet(nodes: ClusterStatusAnswer["nodes"], bytes: number): string {
   const members = nodes.filter(({ waitsFor }) => waitsFor !== "quota");
   const smallest = members.filter(({ quotaBytes }) => quotaBytes === bytes).map(({ id }) => id);

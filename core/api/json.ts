@@ -9,7 +9,7 @@ import type { Json, ResponseOf, TypeOf } from "./shape.ts";
 
 export type { Role } from "../raft/message.ts";
 
-/** The difference between the clocks of two members above which nodes and tools warn. */
+/** Nodes and tools warn if two members' clocks differ by more than this many milliseconds. */
 export const CLOCK_SKEW_MS_MAX: number = 1_000;
 
 /** Body of `PUT /kv/:key`. */
@@ -20,13 +20,13 @@ export interface PutBody extends TypeOf<typeof OPERATIONS.put.body> {
   readonly encoding?: "base64";
 }
 
-/** The fields that every response about the store has. */
+/** The field that responses about the store have in common: the revision that they reflect. */
 export interface AnswerHeader extends TypeOf<"Revision"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
 }
 
-/** A key with its value and history. */
+/** A key with its value, its create and modification revisions, its version and its lease. */
 export interface KeyValueJson extends TypeOf<"KeyValue"> {
   /** The name of the key. */
   readonly key: string;
@@ -112,7 +112,7 @@ export interface DeleteAnswer extends ResponseOf<"delete"> {
   readonly deleted: number;
 }
 
-/** Response to `GET /kv`. */
+/** Response to `GET /kv`: one page of a range of keys. */
 export interface ListAnswer extends TypeOf<"Page"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
@@ -125,7 +125,7 @@ export interface ListAnswer extends TypeOf<"Page"> {
   readonly cursor: string | null;
 }
 
-/** Response to `POST /sessions`. */
+/** Response to `POST /sessions`, which opens a session in which retried writes take effect once. */
 export interface SessionAnswer extends ResponseOf<"openSession"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
@@ -133,7 +133,7 @@ export interface SessionAnswer extends ResponseOf<"openSession"> {
   readonly session: string;
 }
 
-/** Response to `POST /v1/snapshot`. */
+/** Response to `POST /v1/snapshot`, which makes a node write a snapshot to its own disk. */
 export interface TakenSnapshotAnswer extends ResponseOf<"takeSnapshot"> {
   /** The id of the node that wrote the snapshot to its disk. */
   readonly nodeId: string;
@@ -190,7 +190,7 @@ export interface MembersAnswer extends ResponseOf<"members"> {
   readonly members: readonly TypeOf<"Member">[];
 }
 
-/** A node to add. */
+/** A node to add to the cluster: an element of `add` in {@linkcode MembersBody}. */
 export interface NewMemberJson extends TypeOf<"NewMember"> {
   /** The base URL at which the other members will reach the new node. */
   readonly url: string;
@@ -198,7 +198,7 @@ export interface NewMemberJson extends TypeOf<"NewMember"> {
   readonly voter?: boolean;
 }
 
-/** A member and a URL. */
+/** A member id and a new URL: an element of `replace` or `move` in {@linkcode MembersBody}. */
 export interface MemberUrlJson extends TypeOf<"MemberUrl"> {
   /** The id of the member to replace or move. */
   readonly id: string;
@@ -206,7 +206,7 @@ export interface MemberUrlJson extends TypeOf<"MemberUrl"> {
   readonly url: string;
 }
 
-/** Body of `POST /cluster/members`. All of it is applied in one change, or nothing. */
+/** Body of `POST /cluster/members`. Its changes are applied together, or not at all. */
 export interface MembersBody extends TypeOf<typeof OPERATIONS.changeMembers.body> {
   /**
    * The nodes to add. Each starts as a learner.
@@ -240,7 +240,7 @@ export interface MembersBody extends TypeOf<typeof OPERATIONS.changeMembers.body
   readonly expectedIndex?: number;
 }
 
-/** Body of `POST /cluster/leader`. */
+/** Body of `POST /cluster/leader`, which transfers the leadership. */
 export interface MoveLeaderBody extends TypeOf<typeof OPERATIONS.moveLeader.body> {
   /** The id of the new leader; by default the nearest voter whose log is up to date. */
   readonly member?: string;
@@ -292,7 +292,7 @@ export interface NodeStatusJson extends TypeOf<"NodeStatus"> {
   readonly host?: TypeOf<"Host">;
 }
 
-/** The machine of a node. */
+/** A node's report on its own machine: clock, disk, memory, credentials, backups and stalls. */
 export interface HostJson extends TypeOf<"Host"> {
   /** The node's wall clock when it made this report, in milliseconds since 1970. */
   readonly timeMs: number;
@@ -493,7 +493,7 @@ export interface HealthAnswer extends ResponseOf<"health"> {
  */
 export type EventJson = TypeOf<"Event">;
 
-/** Response to `GET /v1/node`. */
+/** Response to `GET /v1/node`: one node's revisions and recent events, and the caller's permissions. */
 export interface NodeAnswer extends ResponseOf<"node"> {
   /** The revision of the store that the response reflects. */
   readonly revision: number;
@@ -541,7 +541,7 @@ export interface NodeAnswer extends ResponseOf<"node"> {
   };
 }
 
-/** The activity of a node since the previous sample. */
+/** The rates and latencies of a node in one sampling interval of about two seconds. */
 export interface SampleJson extends TypeOf<"Sample"> {
   /** The number of milliseconds since the sample was taken. */
   readonly ageMs: number;

@@ -5,17 +5,17 @@
  * @module
  */
 
-/** A member of an object, or an element of an array. */
+/** A property of a JSON object, or an element of a JSON array. */
 export interface JsonPart {
-  /** The name of a member; empty for an element. */
+  /** The property name; empty for an element of an array. */
   readonly name: string;
-  /** The JSON text of its value. */
+  /** The value as unparsed JSON text. */
   readonly json: string;
-  /** The position of that text. */
+  /** The index at which `json` starts in the scanned text. */
   readonly at: number;
 }
 
-/** Splits an object or an array into its parts. The text must be valid JSON. */
+/** Yields the properties of an object or the elements of an array. The text must be valid JSON. */
 export function* jsonParts(text: string): Generator<JsonPart> {
   const start = skipSpace(text, 0);
   let at = skipSpace(text, start + 1);
@@ -43,7 +43,7 @@ export function* jsonTokens(text: string): Generator<string> {
   }
 }
 
-/** Returns the position after the value that begins at `at`, or the end of an incomplete text. */
+/** Returns the index after the JSON value that starts at `at`, or `text.length` if it is cut off. */
 export function endOfValue(text: string, at: number): number {
   let end = at;
   let depth = 0;
@@ -61,7 +61,7 @@ export function endOfValue(text: string, at: number): number {
   return end;
 }
 
-/** Returns the position after the string that begins at `at`, or the end of an incomplete text. */
+/** Returns the index after the JSON string that starts at `at`, or `text.length` if it is cut off. */
 export function endOfString(text: string, at: number): number {
   for (let end = text.indexOf('"', at + 1); end >= 0; end = text.indexOf('"', end + 1)) {
     let escapes = 0;
@@ -82,6 +82,6 @@ function search(character: RegExp, text: string, at: number): number {
   return character.test(text) ? character.lastIndex - 1 : text.length;
 }
 
-/** The characters between these two are visible ones of ASCII. */
+/** The character codes strictly between `SPACE` and `DELETE` are the visible ASCII characters. */
 const SPACE = 0x20;
 const DELETE = 0x7f;

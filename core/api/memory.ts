@@ -6,7 +6,7 @@
 
 import type { TypeOf } from "./shape.ts";
 
-/** The memory of a store, and its limit. */
+/** How much memory a store uses, and its memory quota. */
 export interface MemoryJson extends TypeOf<"Memory"> {
   /** The memory that the store uses for keys, history, cached replies, leases, roles and tokens. */
   readonly usedBytes: number;
@@ -20,7 +20,7 @@ export interface MemoryJson extends TypeOf<"Memory"> {
   readonly level: "ok" | "high" | "full";
 }
 
-/** Describes the memory of a store for an operator, with advice if it is high. */
+/** Formats a store's memory use for an operator, with advice if the store is full or nearly full. */
 export function describeMemory(
   { usedBytes, quotaBytes, level }: Omit<MemoryJson, "historyBytes">,
 ): string {

@@ -1,5 +1,6 @@
 /**
- * The HTTP interface as clients and servers share it: its tables of operations and of failures.
+ * The definition of the HTTP API that clients and servers share: the table of operations, the table
+ * of error codes, and the types of requests and responses.
  *
  * @module
  */
@@ -105,7 +106,7 @@ export {
   type OtherBackupsJson,
 } from "./backups.ts";
 
-// Earlier names. Programs that use them keep working.
+// Deprecated names, kept so that existing programs continue to work.
 export {
   /** @deprecated Renamed to {@linkcode ApiError}. */
   ApiError as KvFailure,

@@ -1,10 +1,10 @@
 // The table of operations. The node's routes and WebSocket messages, the OpenAPI document, the
-// client's requests and checks, and the types of all of them come from it.
+// client's requests and response checks, and their TypeScript types are all derived from it.
 //
 // The parts of the table in `operations/` contain only literals, and refer to each other by name.
-// Deno writes the type declarations of a package without type inference: there a constant inside
-// the table would become `any`, a spread would be dropped, and a doc comment of several lines
-// would break its field.
+// The reason is that Deno generates a package's type declarations without type inference. In those
+// declarations, a constant used inside the table would become `any`, a spread would be dropped, and
+// a doc comment of several lines would break its field.
 //
 // The one-line doc comment on a field of a response is its description, both in editors and in
 // /openapi.json. `deno task build reference` copies these comments to
@@ -12,9 +12,9 @@
 // keeps its description, unless the comment on `"..."` replaces it: "`revision`: The later one."
 // For the fields of a request, /openapi.json shows the descriptions of the node's validators.
 //
-// Separate declarations would drift apart. A schema library cannot hold the table, because `core/`
-// and `client/` import no package. So every client bundle contains the table, and the node keeps
-// its own validators, which tests compare with it.
+// There is one table because separate declarations for client and server would drift apart. It does
+// not use a schema library, because `core/` and `client/` import no third-party package. So every
+// client bundle contains the table, and the node has its own validators, which tests compare with it.
 //
 // To add an operation, follow `history` for a read, or `increment` for a write:
 //
@@ -58,19 +58,19 @@ import { PROTOCOL_OPERATIONS, PROTOCOL_SHAPES } from "./operations/protocols.ts"
 import { STORE_OPERATIONS, STORE_SHAPES } from "./operations/store.ts";
 
 /**
- * The form of a JSON value.
+ * The type of a JSON value, in the compact notation of the table of operations.
  *
  * - `"string"`, `"integer"`, `"number"`, `"boolean"` and `"null"` are those of JSON Schema.
- * - `"digits"` is an integer in a string, and `"'put'"` is this very string.
- * - `"json"` is any JSON. So is `"unknown"`, which has that type in TypeScript.
+ * - `"digits"` is an integer in a string, and `"'put'"` is the literal string `put`.
+ * - `"json"` is any JSON. So is `"unknown"`, but its TypeScript type is `unknown`.
  * - `"KeyValue"` is the shape of this name in {@linkcode SHAPES}.
- * - `"string[]"` is an array, and `"string | null"` is either.
+ * - `"string[]"` is an array, and `"string | null"` is a union.
  * - `{ key: "string", lease: "string?" }` is an object whose `lease` may be absent.
- * - `{ "...": "Key & Revision" }` is an object with the fields of these shapes.
+ * - `{ "...": "Key & Revision" }` is an object that includes the fields of both named shapes.
  */
 export type Shape = string | { readonly [field: string]: string };
 
-/** A group of operations: a section of the reference. */
+/** A group of related operations. Each group is one section of the API reference. */
 export type Subject =
   | "Keys"
   | "Transactions"
@@ -82,20 +82,20 @@ export type Subject =
   | "WebSocket"
   | "Deno KV";
 
-/** A row of the table. */
+/** The definition of one API operation: a row of {@linkcode OPERATIONS}. */
 export interface OperationSpec {
-  /** Its purpose in one sentence. */
+  /** What the operation does, in one sentence for the API reference. */
   readonly summary: string;
-  /** Its HTTP method. */
+  /** The HTTP method of the operation's route. */
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  /** Its path. A name in braces is a field. */
+  /** The URL path. A name in braces, such as `{key}`, is a field of the request. */
   readonly path: string;
-  /** Its group. */
+  /** The section of the API reference that lists the operation. */
   readonly subject: Subject;
   /**
-   * The permission needed if authentication is enabled: none, any valid token, a right, or access
-   * to the keys of the request. With `read or write`, each part of the request needs its own.
-   * `prevKv` and conditions also read.
+   * The permission needed if authentication is enabled: none, any valid token, an administrative
+   * {@linkcode Right}, or access to the keys of the request. With `read or write`, each part of the
+   * request needs the access that it uses. `prevKv` and conditions also need read access.
    */
   readonly permission:
     | "none"
@@ -106,29 +106,30 @@ export interface OperationSpec {
     | "read and write"
     | "read or write"
     | "compaction and write";
-  /** Whether the node responds without asking others, so that their failures cannot occur. */
+  /** Whether the node responds on its own, so that cluster errors such as `timeout` do not apply. */
   readonly isLocal?: true;
-  /** Whether a WebSocket does not offer it, although it has a `response`. */
+  /** Whether the operation is unavailable over a WebSocket, although it has a JSON `response`. */
   readonly isHttpOnly?: true;
-  /** The fields in the query. In a WebSocket message all fields are side by side. */
+  /** The query parameters. A WebSocket message has path, query, header and body fields in one object. */
   readonly query?: Shape;
-  /** The fields in headers: `ifMatch` is `If-Match`. */
+  /** The request fields that are sent as HTTP headers: the field `ifMatch` is the header `If-Match`. */
   readonly header?: Shape;
   /** The fields in the JSON body. */
   readonly body?: Shape;
-  /** The message of KV Connect that is the body instead. */
+  /** The name of the protobuf message (of Deno's KV Connect protocol) that is the request body. */
   readonly protobuf?: string;
-  /** The request headers that are no fields, each with its purpose. */
+  /** Other request headers, which are not fields of the request, each with its description. */
   readonly otherHeaders?: Readonly<Record<string, string>>;
-  /** Its JSON response, if it has one. */
+  /** The shape of the JSON response, if the operation has one. */
   readonly response?: Shape;
-  /** The other media types of its response, each with its content. */
+  /** The media types other than JSON that the response can have, each with its description. */
   readonly media?: Readonly<Record<string, string>>;
-  /** The statuses besides 200 and those of failures, each with its meaning. */
+  /** The possible HTTP statuses other than 200 and those of error codes, each with its meaning. */
   readonly statuses?: Readonly<Record<string, string>>;
 }
 
-// A bundler keeps an unused table that is built by spreading, and drops one that is marked pure.
+// These tables use `Object.assign` marked as pure, so that a bundler can drop them if they are unused.
+// It would keep a table that is built with spreads.
 
 /** All operations by name. Each is an {@linkcode OperationSpec}. */
 export const OPERATIONS:
@@ -145,7 +146,7 @@ export const OPERATIONS:
     PROTOCOL_OPERATIONS,
   );
 
-/** The shapes that have a name. */
+/** All named shapes, such as `KeyValue`, which operations and other shapes refer to by name. */
 export const SHAPES:
   & typeof KEY_SHAPES
   & typeof STORE_SHAPES
@@ -167,23 +168,23 @@ export type OperationName = keyof typeof OPERATIONS;
 export const OPERATION_NAMES = /* @__PURE__ */ Object.keys(OPERATIONS) as readonly OperationName[];
 
 /**
- * The path that takes the `{key}` of a path in the query instead. It serves keys that no path can
- * carry: clients and proxies resolve a segment `.` or `..`.
+ * An alternative to `/v1/kv/{key}` that takes the key as a query parameter. It is needed for keys
+ * with a segment `.` or `..`, which clients and proxies would resolve in a URL path.
  */
 export const KEY_IN_QUERY_PATH = "/v1/key";
 
-/** Returns the row of an operation. */
+/** Returns an operation's definition from {@linkcode OPERATIONS}. */
 export function specOf(name: OperationName): OperationSpec {
   return OPERATIONS[name];
 }
 
-/** Whether a WebSocket offers an operation as one message with one response. */
+/** Whether an operation can be sent over a WebSocket as one message that gets one response. */
 export function isSocketOperation(name: OperationName): boolean {
   const { response, isHttpOnly = false } = specOf(name);
   return response !== undefined && !isHttpOnly;
 }
 
-/** Returns the header of a field: `If-Match` for `ifMatch`. */
+/** Returns the name of the HTTP header that carries a request field: `If-Match` for `ifMatch`. */
 export function headerName(field: string): string {
   const name = field.replace(/[A-Z]/g, (letter) => `-${letter}`);
   return `${name[0]?.toUpperCase()}${name.slice(1)}`;

@@ -7,7 +7,8 @@
 /**
  * Returns text unchanged, or as a JSON string if it has control characters or characters that
  * change the direction of writing: those could break the line, control a terminal or show `gpj.exe`
- * as `exe.jpg`. So does text with a lone surrogate, which would be shown as another character.
+ * as `exe.jpg`. Text with a lone surrogate is quoted too, because it would be shown as another
+ * character.
  */
 export function printable(text: string): string {
   if (!text.isWellFormed()) return printableJson(text);
@@ -16,12 +17,15 @@ export function printable(text: string): string {
   return printableJson(text);
 }
 
-/** Returns a value as JSON text in one line, with the same characters escaped. */
+/** Returns a value as one line of JSON, with control and text-direction characters escaped. */
 export function printableJson(value: unknown): string {
   return printableJsonText(JSON.stringify(value));
 }
 
-/** Escapes the same characters in JSON text that has no line breaks between its tokens. */
+/**
+ * Escapes the control and text-direction characters that JSON allows in a string. The JSON text must
+ * have no line breaks between its tokens.
+ */
 export function printableJsonText(json: string): string {
   return json.replace(
     /[\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g,

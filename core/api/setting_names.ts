@@ -1,6 +1,7 @@
-// Names a setting in a remedy. The status of a node does not tell how its settings are given.
+// Names a setting in the remedy of a health finding. A node's status does not say whether the node is
+// configured by flags, environment variables or options, so the remedy gives all three names.
 
-/** Returns the flag of a setting, followed by its variable and the option of an embedded node. */
+/** Returns a setting's flag, followed by its environment variable and its embedded-node option. */
 export function nameSetting(flag: `--${string}`): string {
   const name = flag.slice(2);
   const variable = `RAFTKV_${name.toUpperCase().replaceAll("-", "_")}`;

@@ -1,4 +1,5 @@
-// Reads the shapes in the table of operations: as values at run time, and as TypeScript types.
+// Interprets the `Shape` notation of the table of operations: parses it at run time, and derives
+// TypeScript types from it.
 
 import { type OperationName, type OPERATIONS, type Shape, SHAPES, specOf } from "./operations.ts";
 
@@ -11,7 +12,7 @@ export type Json =
   | readonly Json[]
   | { readonly [name: string]: Json };
 
-/** The types of the shapes that have no parts. */
+/** Maps each primitive shape, such as `"integer"`, to its TypeScript type. */
 export type PrimitiveTypes = {
   string: string;
   digits: string;
@@ -25,7 +26,7 @@ export type PrimitiveTypes = {
 
 const PRIMITIVE = /^(?:string|digits|integer|number|boolean|null|json|unknown)$/;
 
-/** The outermost level of a shape. */
+/** A {@linkcode Shape} parsed one level deep. Array items, union members and fields stay unparsed. */
 export type ParsedShape =
   | { readonly kind: "primitive"; readonly name: keyof PrimitiveTypes }
   | { readonly kind: "enum"; readonly values: readonly string[] }
@@ -34,29 +35,29 @@ export type ParsedShape =
   | { readonly kind: "union"; readonly members: readonly Shape[] }
   | { readonly kind: "object"; readonly fields: readonly ShapeField[] };
 
-/** A field of an object. */
+/** One field of an object shape. */
 export interface ShapeField {
-  /** Its name. */
+  /** The field's name in the JSON object. */
   readonly name: string;
-  /** The shape of its value. */
+  /** The shape of the field's value, without the `?` that marks an optional field. */
   readonly shape: Shape;
-  /** Whether it may be absent. */
+  /** Whether the field may be absent. */
   readonly isOptional: boolean;
 }
 
 /** The part of an HTTP request that a field is in. */
 export type FieldLocation = "path" | "query" | "header" | "body";
 
-/** A field of a request. */
+/** A field of an operation's request, and where an HTTP request carries it. */
 export interface RequestField extends ShapeField {
-  /** Its place over HTTP. */
+  /** The part of the HTTP request that carries the field. */
   readonly location: FieldLocation;
 }
 
 /**
  * Parses the outermost level of a shape.
  *
- * @throws {TypeError} if it is an unknown name
+ * @throws {TypeError} if the shape refers to a name that is not in {@linkcode SHAPES}
  */
 export function parseShape(shape: Shape): ParsedShape {
   if (typeof shape !== "string") return { kind: "object", fields: fieldsIn(shape) };
@@ -70,7 +71,7 @@ export function parseShape(shape: Shape): ParsedShape {
   return { kind: "named", name: shape, shape: shapeNamed(shape) };
 }
 
-/** Returns the fields of an operation's request. */
+/** Returns all fields of an operation's request: those of its path, query, headers and body. */
 export function requestFieldsOf(name: OperationName): readonly RequestField[] {
   const { path, query = {}, header = {}, body = {} } = specOf(name);
   const inPath = Array.from(path.matchAll(/\{(\w+)\}/g), ([, field]) => [field, "string"]);
@@ -94,7 +95,7 @@ function shapeNamed(name: string): Shape {
   throw new TypeError(`Cannot use shape "${name}": The table has no shape of this name`);
 }
 
-/** The type of the values of a shape. */
+/** The TypeScript type of the JSON values that the {@linkcode Shape} `S` describes. */
 export type TypeOf<S> = S extends `${infer Present}?` ? TypeOf<Present>
   : S extends `${infer First} | ${infer Rest}` ? TypeOf<First> | TypeOf<Rest>
   : S extends `${infer Item}[]` ? readonly TypeOf<Item>[]
@@ -104,30 +105,33 @@ export type TypeOf<S> = S extends `${infer Present}?` ? TypeOf<Present>
   : S extends object ? ObjectOf<FieldsOf<S>>
   : never;
 
-/** The fields of an object's shape, with those that it includes. */
+/** Maps each field of the object shape `S` to its shape, including the fields added with `"..."`. */
 export type FieldsOf<S> = S extends `${infer First} & ${infer Rest}`
   ? FieldsOf<First> & FieldsOf<Rest>
   : S extends keyof typeof SHAPES ? FieldsOf<typeof SHAPES[S]>
   : S extends { "...": infer Included } ? FieldsOf<Included> & Omit<S, "...">
   : S;
 
-/** The type of an object with these fields. An optional one may also have the type `Absent`. */
+/**
+ * The object type for `F`, which maps field names to shapes. Optional fields also accept the type
+ * `Absent`, which requests set to `undefined`.
+ */
 export type ObjectOf<F, Absent = never> = (
   & { readonly [K in keyof F as F[K] extends `${string}?` ? never : K]: TypeOf<F[K]> }
   & { readonly [K in keyof F as F[K] extends `${string}?` ? K : never]?: TypeOf<F[K]> | Absent }
 ) extends infer Both ? { [K in keyof Both]: Both[K] }
   : never;
 
-/** A cell of the table; `unknown` if the operation does not have it. */
+/** The type of one property, such as `query`, of an operation's definition; `unknown` if it has none. */
 export type CellOf<Name extends OperationName, Column extends string> =
   typeof OPERATIONS[Name] extends Record<Column, infer Cell> ? Cell : unknown;
 
-/** The fields in a path. */
+/** Maps each `{name}` placeholder in a URL path to the shape `"string"`. */
 export type PathFieldsOf<Path> = Path extends `${string}{${infer Field}}${infer Rest}`
   ? Record<Field, "string"> & PathFieldsOf<Rest>
   : unknown;
 
-/** The fields of an operation's request. */
+/** The type of an operation's request: its path, query, header and body fields in one object. */
 export type RequestOf<Name extends OperationName> = ObjectOf<
   & PathFieldsOf<CellOf<Name, "path">>
   & FieldsOf<CellOf<Name, "query">>
@@ -136,5 +140,5 @@ export type RequestOf<Name extends OperationName> = ObjectOf<
   undefined
 >;
 
-/** The JSON response of an operation. */
+/** The type of an operation's JSON response. */
 export type ResponseOf<Name extends OperationName> = TypeOf<CellOf<Name, "response">>;

@@ -1,12 +1,13 @@
-// The findings about work that has stopped, although all nodes respond.
+// Health findings about work that makes no progress, even though the nodes still respond.
 
 import { describeAge } from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterStatusAnswer, NodeStatusJson } from "./json.ts";
 
-/** Returns the stalls of commits, syncs and followers. */
+/** Returns the findings about stalled commits, stalled disk syncs and stalled followers. */
 export function stallFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
-  // The report of a machine may be a second older than the role.
+  // A node's `host` report may be a second older than its `role`, so a former leader may still
+  // report stalls of commits or followers. Only those of current leaders count.
   const leaders = nodes.filter(({ role }) => role === "leader");
   return [
     ...leaders.flatMap(pendingCommit),

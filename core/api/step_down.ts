@@ -1,4 +1,4 @@
-// The reasons for which a leader steps down, in the words of the log and the dashboard.
+// Explains why a leader stepped down, for the node's log output and the dashboard.
 
 import type { StepDownReason } from "../raft/state.ts";
 
@@ -11,7 +11,7 @@ const REASONS: Readonly<Record<string, string>> = {
   not_a_voter: "it is no longer a voter",
 } satisfies Record<StepDownReason, string>;
 
-/** Adds the reason, if there is one, to the statement that a leader has stepped down. */
+/** Appends an explanation of `reason`, if given, to a message that says that a leader stepped down. */
 export function explainStepDown(statement: string, reason: string | undefined): string {
   return reason === undefined ? statement : `${statement}: ${REASONS[reason] ?? reason}`;
 }

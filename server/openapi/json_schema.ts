@@ -1,10 +1,9 @@
-// Converts the shapes of the table, and the schemas of zod, into JSON Schema.
+// Converts the shapes of the table of operations, and zod schemas, into JSON Schema.
 
 import { parseShape, type Shape, SHAPES } from "@raftkv/core/api";
 import * as z from "zod";
 import { FIELD_DESCRIPTIONS } from "./field_descriptions.ts";
 
-/** A JSON schema. */
 export interface Schema {
   readonly [keyword: string]: unknown;
 }
@@ -35,7 +34,7 @@ export function schemaOfShape(
       return { anyOf: parsed.members.map(convert) };
     case "named":
       if (schemas[parsed.name] === undefined) {
-        // The name is taken first, since a shape may contain itself.
+        // Reserve the name before converting, or a shape that contains itself would recurse forever.
         schemas[parsed.name] = {};
         schemas[parsed.name] = schemaOfShape(parsed.shape, schemas, { path: parsed.name });
       }
@@ -70,9 +69,9 @@ export function descriptionOf(
 }
 
 /**
- * Converts a schema of zod into a JSON schema of the input.
+ * Converts a zod schema into the JSON schema of the input that it accepts.
  *
- * @param schemas Receives the schemas that have a name.
+ * @param schemas Receives each schema with an `id` that the result refers to.
  */
 export function schemaOfZod(zod: z.ZodType, schemas: Record<string, Schema>): Schema {
   const { $schema: _, $defs = {}, ...schema } = z.toJSONSchema(zod, {
@@ -98,9 +97,10 @@ export function schemaOfZod(zod: z.ZodType, schemas: Record<string, Schema>): Sc
 }
 
 /**
- * Changes references so that they lead into the document.
+ * Returns a copy of a schema in which each `$ref` to zod's `#/$defs/` points to the OpenAPI
+ * document's `#/components/schemas/` instead.
  *
- * @param aliases References that only lead to another reference.
+ * @param aliases Maps each definition that is only a `$ref` to its target, which is used directly.
  */
 function placed(node: unknown, aliases: ReadonlyMap<string, string>): unknown {
   if (Array.isArray(node)) return node.map((each) => placed(each, aliases));

@@ -4,13 +4,13 @@ import { isSocketOperation, OPERATION_NAMES } from "@raftkv/core/api";
 import type { MediaType, OpenApiDocument, OperationObject } from "./document.ts";
 import type { Schema } from "./json_schema.ts";
 
-/** The operations that a WebSocket offers. The `op` of each is the id of its route. */
+/** The operations available over a WebSocket. A message's `op` equals the route's `operationId`. */
 const SOCKET_OPERATIONS: ReadonlySet<string> = new Set([
   ...OPERATION_NAMES.filter(isSocketOperation),
   "watch",
 ]);
 
-/** Renders the page. */
+/** Returns the HTML of the API reference that a node serves at `/reference`. */
 export function referencePage(document: OpenApiDocument): string {
   const { info, tags, paths, components } = document;
   const operations = Object.entries(paths).flatMap(([path, methods]) =>
@@ -135,7 +135,7 @@ function slug(name: string): string {
   return name.toLowerCase().replaceAll(" ", "-");
 }
 
-/** Escapes text and formats code in backticks. */
+/** Escapes text for HTML, and turns spans in backticks into `<code>` elements. */
 function prose(text: string): string {
   return escape(text).replace(/`([^`]+)`/g, "<code>$1</code>");
 }
@@ -179,7 +179,7 @@ td:first-child, td:nth-child(2) { white-space: nowrap; }
     font-size: .8rem; }
 }`;
 
-/** Renders a schema. */
+/** Renders a JSON schema as HTML in a TypeScript-like notation, with links to named schemas. */
 function typeText(schema: Schema, depth = 0): string {
   const text = (inner: unknown) => typeText(inner as Schema, depth);
   const { $ref, const: only, enum: names, anyOf, oneOf, allOf, type, items, pattern } = schema;

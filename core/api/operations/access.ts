@@ -1,9 +1,12 @@
-// The operations on tokens, roles and the audit. `../operations.ts` explains the notation.
+// The operations on tokens, roles and auditing. `../operations.ts` explains the notation.
 
-/** A right to operate the cluster. `tokens` allows creating any token, and so includes all others. */
+/**
+ * An administrative permission that a role can grant. `tokens` allows creating any token, so in
+ * effect it includes all other rights.
+ */
 export type Right = "members" | "snapshots" | "compaction" | "tokens" | "metrics" | "audit";
 
-/** All rights. The log stores a right as its position here. */
+/** All rights. Do not reorder them: the Raft log stores each right as its index in this list. */
 export const RIGHTS: readonly Right[] = [
   "members",
   "snapshots",
@@ -13,7 +16,7 @@ export const RIGHTS: readonly Right[] = [
   "audit",
 ];
 
-/** The operations on tokens, roles and the audit. */
+/** The operations on access tokens, roles and auditing. */
 export const ACCESS_OPERATIONS = {
   auth: {
     summary: "Returns whether authentication and the audit are enabled, and the token in use.",
@@ -139,7 +142,7 @@ export const ACCESS_OPERATIONS = {
   },
 } as const;
 
-/** The shapes of these operations. */
+/** The named JSON shapes that the operations on tokens, roles and auditing use. */
 export const ACCESS_SHAPES = {
   Right: "'members' | 'snapshots' | 'compaction' | 'tokens' | 'metrics' | 'audit'",
   Permissions: {

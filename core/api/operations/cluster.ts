@@ -219,7 +219,7 @@ export const CLUSTER_OPERATIONS = {
   },
 } as const;
 
-/** The shapes of these operations. */
+/** The named JSON shapes that the operations on the cluster and its nodes use. */
 export const CLUSTER_SHAPES = {
   RaftRole: "'follower' | 'pre_candidate' | 'candidate' | 'leader' | 'learner'",
   Leader: {
@@ -235,7 +235,8 @@ export const CLUSTER_SHAPES = {
     id: "string",
     /** The base URL of the member. */
     url: "string",
-    // A learner receives the log and has no vote. Raft's candidate is a role in `NodeStatus`.
+    // A learner receives the log but has no vote. `candidate` here is not Raft's candidate in an
+    // election, which appears as the `role` of a `NodeStatus`.
     /** A `candidate` is a learner to be promoted. A `leaving` voter votes until a change commits. */
     role: "'voter' | 'candidate' | 'learner' | 'leaving'",
     /** For a `candidate`: the id of the member that is removed when the candidate is promoted. */

@@ -125,7 +125,7 @@ export const KEY_OPERATIONS = {
   },
 } as const;
 
-/** The shapes of keys, and those that operations of all subjects share. */
+/** The named JSON shapes for keys, transactions and watches, and those common to many operations. */
 export const KEY_SHAPES = {
   Duration: "number | string",
   Int64: "integer | digits",

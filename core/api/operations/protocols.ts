@@ -1,7 +1,10 @@
 // The routes of the other protocols: WebSocket, and KV Connect of `Deno.openKv(url)`.
 // `../operations.ts` explains the notation.
 
-/** The routes of the other protocols. Their adapters read the requests themselves. */
+/**
+ * The routes of WebSocket and of Deno's KV Connect protocol. Their handlers parse the requests
+ * themselves.
+ */
 export const PROTOCOL_OPERATIONS = {
   webSocket: {
     summary: "Opens a WebSocket. Each of its messages needs the permission of its operation.",
@@ -80,7 +83,7 @@ export const PROTOCOL_OPERATIONS = {
   },
 } as const;
 
-/** The shapes of these routes. */
+/** The named JSON shapes that the routes of Deno's KV Connect protocol use. */
 export const PROTOCOL_SHAPES = {
   DatabaseEndpoint: {
     /** The base URL of the database: absolute in protocol version 1, relative in later versions. */

@@ -259,7 +259,7 @@ export const STORE_OPERATIONS = {
   },
 } as const;
 
-/** The shapes of these operations. */
+/** The named JSON shapes for browsing the store, for leases and for scheduled backups. */
 export const STORE_SHAPES = {
   Scan: {
     "...": "Read",
