@@ -7,12 +7,17 @@ import { nameSetting } from "./setting_names.ts";
 
 /** Returns the findings about backups in the status of a cluster. */
 export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] {
-  return [...otherStores(status), ...schedule(status), ...damaged(status), ...cutShort(status)];
+  return [
+    ...otherStoreFindings(status),
+    ...scheduleFindings(status),
+    ...corruptBackupFindings(status),
+    ...backupSpaceFindings(status),
+  ];
 }
 
 const WARNING = { kind: "backup", level: "warning" } as const;
 
-function schedule({ backups, nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
+function scheduleFindings({ backups, nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
   if (backups === undefined) {
     // If no other machine can reach the cluster, it is probably a local test that needs no backups.
     if (!nodes.some(({ host }) => host?.isReachable)) return [];
@@ -32,7 +37,7 @@ function schedule({ backups, nodes, leaderId }: ClusterStatusAnswer): readonly F
   return [{ ...WARNING, level: "critical", problem, remedy }, ...failures];
 }
 
-function damaged({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+function corruptBackupFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
   return nodes.flatMap(({ id, host }) => {
     if (host?.backups?.damaged === undefined) return [];
     const { count, file } = host.backups.damaged;
@@ -45,7 +50,7 @@ function damaged({ nodes }: ClusterStatusAnswer): readonly Finding[] {
   });
 }
 
-function cutShort({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+function backupSpaceFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
   return nodes.flatMap(({ id, host }) => {
     if (host?.backups?.shortOfRoom !== true) return [];
     const { count, keep, path } = host.backups;
@@ -58,13 +63,13 @@ function cutShort({ nodes }: ClusterStatusAnswer): readonly Finding[] {
 }
 
 /** The backups of another store in the directory of one member. */
-interface Found extends OtherBackupsJson {
+interface OtherBackupsOnNode extends OtherBackupsJson {
   readonly nodeId: string;
   readonly directory: string;
 }
 
-function otherStores({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[] {
-  const all = nodes.flatMap(({ id: nodeId, host }): readonly Found[] => {
+function otherStoreFindings({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[] {
+  const all = nodes.flatMap(({ id: nodeId, host }): readonly OtherBackupsOnNode[] => {
     if (host?.backups === undefined) return [];
     const { others, path: directory } = host.backups;
     // A node lists the stores of kind `lost` last. Their findings should come first.
@@ -72,14 +77,18 @@ function otherStores({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[
   });
   return Array.from(
     Map.groupBy(all, ({ store }) => store).values(),
-    (found) => otherStore(found, { hasId: storeId !== undefined }),
+    (found) => findingForOtherStore(found, { hasId: storeId !== undefined }),
   );
 }
 
-function otherStore(found: readonly Found[], { hasId }: { readonly hasId: boolean }): Finding {
+function findingForOtherStore(
+  found: readonly OtherBackupsOnNode[],
+  { hasId }: { readonly hasId: boolean },
+): Finding {
   const { store, kind, setBack, nodeId, file, revision, ageMs } = found
     .reduce((latest, each) => each.revision > latest.revision ? each : latest);
-  const holdersOf = (some: readonly Found[]) => some.map((each) => each.nodeId).join(", ");
+  const holdersOf = (some: readonly OtherBackupsOnNode[]) =>
+    some.map((each) => each.nodeId).join(", ");
   const newest = `up to revision ${revision}, ${describeAge(ageMs)} old`;
   const commands = Array.from(
     Map.groupBy(found, ({ directory }) => directory),

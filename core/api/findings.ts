@@ -19,14 +19,30 @@ export type { Finding, Onset };
 /** Runs all health checks on a cluster's status, and returns the problems, critical ones first. */
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   const all = [
-    ...differentContents(status),
+    ...contentDifferenceFindings(status),
     ...stallFindings(status),
-    ...[silentMembers, waitingLearners, versions, clocks, smallHosts, quota, backupFindings]
+    ...[
+      unreachableMemberFindings,
+      waitingLearnerFindings,
+      versionFindings,
+      clockSkewFindings,
+      undersizedHostFindings,
+      quotaFindings,
+      backupFindings,
+    ]
       .flatMap((check) => check(status)),
-    ...[certificate, credentials, processMemory, disk, unsavedState, syncs, openPort].flatMap((
+    ...[
+      certificateExpiryFindings,
+      credentialFindings,
+      processMemoryFindings,
+      diskSpaceFindings,
+      unsavedStateFindings,
+      slowSyncFindings,
+      unprotectedPortFindings,
+    ].flatMap((
       check,
-    ) => machinesOf(status).flatMap(check)),
-    ...tokens(status),
+    ) => nodeHostsOf(status).flatMap(check)),
+    ...expiringTokenFindings(status),
   ];
   return ["critical", "warning"].flatMap((level) => all.filter((each) => each.level === level));
 }
@@ -42,7 +58,7 @@ export function describeOnset({ ageMs, isExact }: Onset, time: string): string {
 }
 
 /** A member and the status of its host: the input of the checks that look at one node at a time. */
-interface Machine {
+interface NodeHost {
   readonly nodeId: string;
   readonly host: HostJson | undefined;
   readonly shortOfRoom: boolean;
@@ -50,7 +66,9 @@ interface Machine {
   readonly shortOfRoomSince: Onset | undefined;
 }
 
-function machinesOf({ nodes, nodeId, shortOfRoom = false, since }: ClusterStatusAnswer): Machine[] {
+function nodeHostsOf(
+  { nodes, nodeId, shortOfRoom = false, since }: ClusterStatusAnswer,
+): NodeHost[] {
   // An earlier release reports no `host`, only a top-level `shortOfRoom` for the responding node.
   return nodes.map(({ id, host }) => ({
     nodeId: id,
@@ -71,14 +89,14 @@ const SYNC_MS_MAX = 100;
  * The fraction of its memory limit above which a process gets a warning. Even with a full store, a
  * node stays below 80%, except during a burst of large requests.
  */
-const RESIDENT_PART_MAX = 0.9;
+const RESIDENT_FRACTION_MAX = 0.9;
 /**
  * The fraction of V8's heap limit above which a process gets a warning. V8 runs out of memory before
  * it reaches that limit, because the limit includes the young generation.
  */
-const HEAP_PART_MAX = 0.8;
+const HEAP_FRACTION_MAX = 0.8;
 
-function silentMembers(
+function unreachableMemberFindings(
   { nodes, leaderId, machineVersion }: ClusterStatusAnswer,
 ): readonly Finding[] {
   const members = nodes.filter(({ waitsFor }) => waitsFor === undefined);
@@ -114,7 +132,7 @@ function silentMembers(
   }));
 }
 
-function differentContents({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+function contentDifferenceFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
   const reports = nodes.flatMap(({ host }) => host?.difference ?? []);
   const difference = reports.find(({ hasMajority }) => hasMajority) ?? reports[0];
   if (difference === undefined) return [];
@@ -137,7 +155,7 @@ function differentContents({ nodes }: ClusterStatusAnswer): readonly Finding[] {
   }];
 }
 
-function waitingLearners({ nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
+function waitingLearnerFindings({ nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
   return nodes.flatMap(({ id, url, waitsFor, quotaBytes = 0 }): readonly Finding[] => {
     if (waitsFor === "quota") {
       const mebibytes = mebibytesOf(quotaBytes);
@@ -160,7 +178,7 @@ function waitingLearners({ nodes, leaderId }: ClusterStatusAnswer): readonly Fin
   });
 }
 
-function versions({ nodes, clusterVersion = 0 }: ClusterStatusAnswer): readonly Finding[] {
+function versionFindings({ nodes, clusterVersion = 0 }: ClusterStatusAnswer): readonly Finding[] {
   // A member that has just connected has not reported its version yet.
   const known = nodes.flatMap(({ id, clusterVersionMax: version }) =>
     version === undefined ? [] : [{ id, version }]
@@ -183,7 +201,7 @@ function versions({ nodes, clusterVersion = 0 }: ClusterStatusAnswer): readonly 
   }));
 }
 
-function clocks({ nodes, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+function clockSkewFindings({ nodes, nodeId }: ClusterStatusAnswer): readonly Finding[] {
   return nodes.filter(({ clockSkewMs = 0 }) => Math.abs(clockSkewMs) > CLOCK_SKEW_MS_MAX).map(
     ({ id, clockSkewMs = 0 }) => {
       const [ahead, behind] = clockSkewMs > 0 ? [id, nodeId] : [nodeId, id];
@@ -199,7 +217,7 @@ function clocks({ nodes, nodeId }: ClusterStatusAnswer): readonly Finding[] {
   );
 }
 
-function certificate({ host, nodeId }: Machine): readonly Finding[] {
+function certificateExpiryFindings({ host, nodeId }: NodeHost): readonly Finding[] {
   if (host?.certificate === undefined) return [];
   const { subject, expiresMs } = host.certificate;
   const leftMs = expiresMs - host.timeMs;
@@ -216,7 +234,7 @@ function certificate({ host, nodeId }: Machine): readonly Finding[] {
   }];
 }
 
-function credentials({ host, nodeId }: Machine): readonly Finding[] {
+function credentialFindings({ host, nodeId }: NodeHost): readonly Finding[] {
   const { unusable = [], faults = [] } = host ?? {};
   const finding = { kind: "credentials", level: "warning" } as const;
   return [
@@ -236,7 +254,7 @@ function credentials({ host, nodeId }: Machine): readonly Finding[] {
 }
 
 /** Warns of tokens that expire soon. This is never critical, because the expiry may be intended. */
-function tokens({ expiringTokens }: ClusterStatusAnswer): readonly Finding[] {
+function expiringTokenFindings({ expiringTokens }: ClusterStatusAnswer): readonly Finding[] {
   if (expiringTokens === undefined) return [];
   const { count, leftMs, names } = expiringTokens;
   const subject = count === 1 ? "A token expires" : `The first of ${count} tokens expires`;
@@ -249,7 +267,7 @@ function tokens({ expiringTokens }: ClusterStatusAnswer): readonly Finding[] {
   }];
 }
 
-function smallHosts({ memory, nodes }: ClusterStatusAnswer): readonly Finding[] {
+function undersizedHostFindings({ memory, nodes }: ClusterStatusAnswer): readonly Finding[] {
   const liveBytes = memory === undefined ? Infinity : memory.usedBytes - memory.historyBytes;
   return nodes.flatMap(({ id, host }): readonly Finding[] => {
     if (host?.fittingQuotaBytes === undefined) return [];
@@ -277,7 +295,7 @@ function mebibytesOf(bytes: number): number {
   return Number((bytes / 2 ** 20).toFixed(1));
 }
 
-function quota({ memory, nodes, since }: ClusterStatusAnswer): readonly Finding[] {
+function quotaFindings({ memory, nodes, since }: ClusterStatusAnswer): readonly Finding[] {
   if (memory === undefined || memory.level === "ok") return [];
   const leaseMebibytes = mebibytesOf(memory.leaseBytes ?? 0);
   const leases = leaseMebibytes === 0
@@ -311,7 +329,7 @@ function whereQuotaIsSet(nodes: ClusterStatusAnswer["nodes"], bytes: number): st
     : ` on ${silent.join(" or ")}: its quota counts until it returns or is removed`;
 }
 
-function processMemory({ host, nodeId }: Machine): readonly Finding[] {
+function processMemoryFindings({ host, nodeId }: NodeHost): readonly Finding[] {
   if (host?.process === undefined) return [];
   const { residentBytes, residentBytesMax, heapBytes, heapBytesMax } = host.process;
   const warning = (used: number, limit: number, what: "memory" | "heap"): Finding => ({
@@ -323,15 +341,17 @@ function processMemory({ host, nodeId }: Machine): readonly Finding[] {
     remedy:
       `If that lasts, restart it with more ${what}, or reduce connections, watches and large requests.`,
   });
-  const isMemoryHigh = residentBytes > residentBytesMax * RESIDENT_PART_MAX;
-  const isHeapHigh = heapBytes > heapBytesMax * HEAP_PART_MAX;
+  const isMemoryHigh = residentBytes > residentBytesMax * RESIDENT_FRACTION_MAX;
+  const isHeapHigh = heapBytes > heapBytesMax * HEAP_FRACTION_MAX;
   return [
     ...isMemoryHigh ? [warning(residentBytes, residentBytesMax, "memory")] : [],
     ...isHeapHigh ? [warning(heapBytes, heapBytesMax, "heap")] : [],
   ];
 }
 
-function disk({ host, nodeId, shortOfRoom, shortOfRoomSince: since }: Machine): readonly Finding[] {
+function diskSpaceFindings(
+  { host, nodeId, shortOfRoom, shortOfRoomSince: since }: NodeHost,
+): readonly Finding[] {
   const remedy = "Extend its file system, delete keys, or delete files outside its data directory.";
   if (shortOfRoom) {
     const problem = `The disk of ${nodeId} is full.`;
@@ -346,7 +366,7 @@ function disk({ host, nodeId, shortOfRoom, shortOfRoomSince: since }: Machine): 
   return [{ kind: "disk", level: "warning", problem, remedy, nodeId }];
 }
 
-function unsavedState({ host, nodeId }: Machine): readonly Finding[] {
+function unsavedStateFindings({ host, nodeId }: NodeHost): readonly Finding[] {
   if (host?.unsavedState === undefined) return [];
   const { reason, isLost } = host.unsavedState;
   return [{
@@ -359,7 +379,7 @@ function unsavedState({ host, nodeId }: Machine): readonly Finding[] {
   }];
 }
 
-function syncs({ host, nodeId }: Machine): readonly Finding[] {
+function slowSyncFindings({ host, nodeId }: NodeHost): readonly Finding[] {
   if (host?.syncMs === undefined || host.syncMs <= SYNC_MS_MAX) return [];
   return [{
     kind: "sync",
@@ -369,7 +389,7 @@ function syncs({ host, nodeId }: Machine): readonly Finding[] {
   }];
 }
 
-function openPort({ host, nodeId }: Machine): readonly Finding[] {
+function unprotectedPortFindings({ host, nodeId }: NodeHost): readonly Finding[] {
   return (host?.lacks ?? []).map((lack) => ({
     kind: "open_port",
     level: "warning",

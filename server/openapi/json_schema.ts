@@ -91,9 +91,11 @@ export function schemaOfZod(zod: z.ZodType, schemas: Record<string, Schema>): Sc
     ),
   );
   for (const [name, definition] of definitions) {
-    if (!aliases.has(`#/$defs/${name}`)) schemas[name] ??= placed(definition, aliases) as Schema;
+    if (!aliases.has(`#/$defs/${name}`)) {
+      schemas[name] ??= withComponentRefs(definition, aliases) as Schema;
+    }
   }
-  return placed(schema, aliases) as Schema;
+  return withComponentRefs(schema, aliases) as Schema;
 }
 
 /**
@@ -102,14 +104,14 @@ export function schemaOfZod(zod: z.ZodType, schemas: Record<string, Schema>): Sc
  *
  * @param aliases Maps each definition that is only a `$ref` to its target, which is used directly.
  */
-function placed(node: unknown, aliases: ReadonlyMap<string, string>): unknown {
-  if (Array.isArray(node)) return node.map((each) => placed(each, aliases));
+function withComponentRefs(node: unknown, aliases: ReadonlyMap<string, string>): unknown {
+  if (Array.isArray(node)) return node.map((each) => withComponentRefs(each, aliases));
   if (typeof node !== "object" || node === null) return node;
   const members = Object.entries(node).map(([name, value]) => [
     name,
     name === "$ref" && typeof value === "string"
       ? (aliases.get(value) ?? value).replace("#/$defs/", "#/components/schemas/")
-      : placed(value, aliases),
+      : withComponentRefs(value, aliases),
   ]);
   return Object.fromEntries(members);
 }

@@ -32,7 +32,7 @@ export function referencePage(document: OpenApiDocument): string {
 <body>
 <header>
 <h1>${escape(info.title)} <small>${escape(info.version)}</small></h1>
-<p>${prose(info.description)} <a href="openapi.json">OpenAPI document</a></p>
+<p>${proseHtml(info.description)} <a href="openapi.json">OpenAPI document</a></p>
 <nav>${links.join("")}<a href="#types">Types</a><a href="#failures">Failures</a></nav>
 </header>
 <main>
@@ -47,19 +47,19 @@ ${failuresHtml(document)}
 `;
 }
 
-interface Placed {
+interface OperationAtPath {
   readonly path: string;
   readonly method: string;
   readonly operation: OperationObject;
 }
 
-function operationHtml({ path, method, operation }: Placed): string {
+function operationHtml({ path, method, operation }: OperationAtPath): string {
   const { operationId, summary, parameters, requestBody, responses } = operation;
   const rows = parameters.map(({ name, in: place, required, description = "", schema }) => [
     `<code>${escape(name)}</code>${required ? "" : "?"}`,
     escape(place),
     code(schema),
-    prose(description),
+    proseHtml(description),
   ]);
   const body = requestBody === undefined ? "" : contentHtml("Body", requestBody.content);
   const successes = Object.entries(responses).filter(([status]) => Number(status) < 400)
@@ -74,7 +74,7 @@ function operationHtml({ path, method, operation }: Placed): string {
     : "";
   return `<article id="${operationId}">
 <h3><span class="method ${method}">${method}</span> <code>${escape(path)}</code></h3>
-<p>${prose(summary)} Permission: <code>${operation["x-permission"]}</code>.${op}</p>
+<p>${proseHtml(summary)} Permission: <code>${operation["x-permission"]}</code>.${op}</p>
 ${rows.length === 0 ? "" : table(["Parameter", "In", "Form", "Meaning"], rows)}
 ${body}${successes.join("")}
 <p class="failures">Fails with ${failures.join(" ")}</p>
@@ -91,15 +91,15 @@ function contentHtml(
     const head = isJson ? "" : `<code>${escape(type)}</code> `;
     return isJson
       ? `<pre>${typeText(schema)}</pre>`
-      : `<p>${head}${prose(String(schema.description ?? ""))}</p>`;
+      : `<p>${head}${proseHtml(String(schema.description ?? ""))}</p>`;
   });
   return `<section><h4>${escape(title)}</h4>${
-    description === "" ? "" : `<p>${prose(description)}</p>`
+    description === "" ? "" : `<p>${proseHtml(description)}</p>`
   }${forms.join("")}</section>`;
 }
 
 function typeHtml([name, schema]: readonly [string, Schema]): string {
-  const description = typeof schema.description === "string" ? prose(schema.description) : "";
+  const description = typeof schema.description === "string" ? proseHtml(schema.description) : "";
   return `<article id="${name}"><h3><code>${escape(name)}</code></h3><p>${description}</p>` +
     `<pre>${typeText(schema)}</pre></article>`;
 }
@@ -110,7 +110,7 @@ function failuresHtml({ "x-failures": failures }: OpenApiDocument): string {
     `${row.status}`,
     row.retryable ? "yes" : "no",
     `<code>${row.outcome}</code>`,
-    prose(row.meaning),
+    proseHtml(row.meaning),
   ]);
   return table(["Code", "Status", "Retryable", "Outcome", "Meaning"], rows);
 }
@@ -136,7 +136,7 @@ function slug(name: string): string {
 }
 
 /** Escapes text for HTML, and turns spans in backticks into `<code>` elements. */
-function prose(text: string): string {
+function proseHtml(text: string): string {
   return escape(text).replace(/`([^`]+)`/g, "<code>$1</code>");
 }
 
