@@ -75,7 +75,10 @@ export function authenticate(
 /** Refuses a request for another store: this node cannot reach that store's leader. */
 function storeFailure({ clusterId, storeId }: ServingNode, accept: string): ApiError | null {
   if (!isOtherStore({ clusterId, storeId }, decodeAcceptedStore(accept))) return null;
-  return new ApiError("no_leader", "This node belongs to another store than the request names.");
+  return new ApiError(
+    "no_leader",
+    "This node belongs to a different store than the one named in the Accept header.",
+  );
 }
 
 /** Returns the caller of a request. */

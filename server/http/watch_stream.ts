@@ -43,7 +43,7 @@ function revisionAfterLast(last: string | undefined): number | null {
   if (last === undefined) return null;
   const revision = /^\d{1,16}$/.test(last) ? Number(last) + 1 : NaN;
   if (Number.isSafeInteger(revision)) return revision;
-  throw new ApiError("invalid_argument", "The Last-Event-ID is a revision.");
+  throw new ApiError("invalid_argument", "The Last-Event-ID header must be a revision number.");
 }
 
 /**

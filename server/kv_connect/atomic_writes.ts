@@ -213,7 +213,7 @@ export class AtomicWrites {
     const fault = await read(call, { needs: permissionsOf(command), respond }).catch(() => null);
     const message = fault?.reason === thrown.code
       ? fault.message
-      : "A mutation did not fit the values of its keys.";
+      : "A mutation could not be applied to the values that its keys had.";
     throw new ApiError(thrown.code, message);
   }
 }

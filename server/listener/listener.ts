@@ -155,7 +155,7 @@ class PortListener implements NodeListener {
       : this.#files?.allows(size + 1, { inReserve, nowMs }) === false
       ? "the limit of open files (ulimit -n)"
       : null;
-    if (limit !== null) this.#report(`${size} are open, and ${limit} allows no more`);
+    if (limit !== null) this.#report(`${size} connections are open, and ${limit} allows no more`);
     return limit === null;
   }
 
@@ -358,7 +358,7 @@ interface Upgrade {
 }
 
 /** Ends a connection of the reserve without a response, so that its client tries another node. */
-const NO_ROOM = new Error("The port has no room for another client");
+const NO_ROOM = new Error("The port has reached its connection limit");
 
 /** The pause after an error of `accept`, so that a lasting error causes no busy loop. */
 const ACCEPT_PAUSE_MS = 100;

@@ -55,6 +55,7 @@ export function listenPlain(address: ListenAddress, handle: HttpHandler): Listen
       return body instanceof Uint8Array ? { ...response, body: lastingBytes(body) } : response;
     },
     onPeerSocket: (socket) => socket.terminate(),
-    onClientSocket: (socket) => socket.close(1008, "This is no node"),
+    onClientSocket: (socket) =>
+      socket.close(1008, "This server is not a node, and accepts no WebSockets"),
   });
 }

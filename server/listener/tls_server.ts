@@ -69,7 +69,7 @@ export class TlsServer {
     const decision = this.#clients.admit(connection);
     secure.once("close", () => this.#clients.forget(connection));
     const client = decision.kind === "accepted" ? decision : null;
-    const fault = decision.kind === "refused" ? decision.reason : "It names no host";
+    const fault = decision.kind === "refused" ? decision.reason : "The certificate names no host";
     const reason = secure.isSessionReused() ? `${fault}. ${RESUMED_ADVICE}` : fault;
     const lacking = (what: string) => refusalOf(what, reason);
     return {

@@ -32,7 +32,7 @@ const NONE = new Origins();
 /** Returns the failure of a handshake that is none (RFC 6455, section 4.2.1). */
 function handshakeFailure(headers: HttpRequest["headers"]): ApiError | null {
   if (headers.get("sec-websocket-version") !== "13") {
-    return new ApiError("invalid_argument", "The Sec-WebSocket-Version is 13.");
+    return new ApiError("invalid_argument", "The only supported Sec-WebSocket-Version is 13.");
   }
   return /^[\w+/]{22}==$/.test(headers.get("sec-websocket-key") ?? "")
     ? null

@@ -111,7 +111,7 @@ const CHANGE_FIELDS = {
 /** Changes the membership. */
 export const changeMembers = clusterOperation("changeMembers", {
   fields: CHANGE_FIELDS,
-  condition: "Put the index of the members into the field expectedIndex.",
+  condition: "Put the index of the member list into the field expectedIndex.",
   failures: [
     "member_not_found",
     "nothing_to_change",
@@ -223,7 +223,7 @@ async function healMember(
     if (!(error instanceof ApiError) || error.code !== "already_member") throw error;
     throw new ApiError(
       error.code,
-      `The leader still hears ${name}, so no node may take its place.`,
+      `The leader still hears ${name}: that member is alive, so no new node may replace it.`,
     );
   }
 }
@@ -244,7 +244,8 @@ async function checkReached(
   const advice =
     "It may be a clone: to add it, start it with --join and its own URL as --advertise.";
   if ("reason" in found) {
-    const message = `The node is not reached at ${url} (${found.reason}). ${advice}`;
+    const message =
+      `The node that asks to heal cannot be reached at ${url} (${found.reason}). ${advice}`;
     throw new ApiError("voters_unreachable", message);
   }
   if (found.run === run) return;

@@ -156,7 +156,7 @@ export class Connection {
     if (this.#incoming.waitingUnits > READ_AHEAD_UNITS) this.#pause();
     // Requests beyond the limits are refused as `overloaded`. Only a flood of frames ends the socket.
     if (this.#incoming.waitingUnits > WAITING_SHARE * this.#options.limits.requestBytesMax) {
-      this.close(1008, "Too many frames wait to be read");
+      this.close(1008, "The client sends frames faster than the node can process them");
     }
   }
 
@@ -317,7 +317,7 @@ export class Connection {
     const { service, limits } = this.#options;
     this.#admit(id, 0);
     if (this.#watches.size >= limits.watchesMax) {
-      throw new ApiError("overloaded", `A socket has at most ${limits.watchesMax} watches.`);
+      throw new ApiError("overloaded", `A socket may have at most ${limits.watchesMax} watches.`);
     }
     const call = watchCall(service, watch.parse(fields));
     this.#watches.expect(id);

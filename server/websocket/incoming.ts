@@ -150,7 +150,7 @@ export class Incoming {
     // Each message gets a response: those to a frame of many empty messages would be hundreds of times
     // as large as the frame.
     if (messages.length > frameMessagesMax) {
-      throw new ApiError("invalid_body", `A frame holds at most ${frameMessagesMax} messages.`);
+      throw new ApiError("invalid_body", `A frame may hold at most ${frameMessagesMax} messages.`);
     }
     const messageBytes = Math.ceil(text.length / messages.length);
     const frame = { input, messageBytes, isLarge: text.length > SMALL_REQUEST_BYTES };

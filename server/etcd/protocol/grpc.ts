@@ -271,6 +271,6 @@ const NOT_ONE_MESSAGE = new GrpcError(
 );
 const STOPPED_READING = new GrpcError(
   STATUS.unavailable,
-  "grpc: a response was not read while others waited for its memory",
+  "grpc: the client stopped reading a response, and other responses needed its memory",
 );
 const refuseSecond = () => Promise.reject(NOT_ONE_MESSAGE);

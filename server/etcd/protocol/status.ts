@@ -69,11 +69,12 @@ export const ETCD_ERRORS = {
   ),
   leaseFull: ownError(
     STATUS.failedPrecondition,
-    "A lease has 100,000 keys or 8 MiB of keys at most.",
+    "At most 100,000 keys, or 8 MiB of keys, can be attached to a lease.",
   ),
   alarmByHand: ownError(
     STATUS.unimplemented,
-    "Alarms follow the quota by themselves: see `raftkv health`, and `raftkv serve --quota-bytes`.",
+    "Alarms cannot be raised manually, since they follow the quota: " +
+      "see `raftkv health`, and `raftkv serve --quota-bytes`.",
   ),
 } as const;
 

@@ -191,7 +191,7 @@ function headersFor(
   if (target === "*" && method === "OPTIONS") return headers;
   const [, authority] = /^https?:\/\/([^:/?][^/?]*)/i.exec(target) ?? [];
   if (authority === undefined || !isAuthority(authority)) {
-    throw malformed("The target is neither a path nor the URL of one.");
+    throw malformed("The request target is neither a path nor an http or https URL.");
   }
   // The target overrides the header.
   return new Map([...headers, ["host", authority]]);

@@ -266,7 +266,10 @@ const HEADERS_TOO_LARGE = new GrpcError(
   STATUS.resourceExhausted,
   "grpc: the metadata exceeds the node's --header-bytes-max",
 );
-const TOO_MUCH = new GrpcError(STATUS.resourceExhausted, "grpc: the connection holds too much");
+const TOO_MUCH = new GrpcError(
+  STATUS.resourceExhausted,
+  "grpc: the pending requests and responses of this connection take too much memory",
+);
 const SENDS_TOO_SLOWLY = new GrpcError(
   STATUS.unavailable,
   "grpc: a message did not arrive within the node's --request-ms-max",

@@ -75,7 +75,7 @@ export const revisionAt = operation("revisionAt", {
       const nowMs = Math.round(service.guard.dateMs());
       const timeMs = given ?? Math.max(0, nowMs - (agoMs ?? 0));
       if (timeMs > nowMs + FUTURE_MS_MAX) {
-        const message = `The time is in the future: the cluster's is ${isoOf(nowMs)}.`;
+        const message = `The time is in the future: the cluster's time is ${isoOf(nowMs)}.`;
         throw new ApiError("invalid_argument", message);
       }
       const view = reader.view();
@@ -96,7 +96,7 @@ function refuseTime(
   const reason = version < STATE_VERSIONS.etcd
     ? `Revisions have times only from cluster version ${STATE_VERSIONS.etcd} on`
     : earliestMs === Infinity
-    ? "The history has no times yet"
+    ? "No revision in the history has a timestamp yet"
     : `The history begins at ${isoOf(earliestMs)}, after ${isoOf(timeMs)}`;
   throw new CompactedFailure(compactRevision, `${reason}.`);
 }

@@ -78,7 +78,7 @@ export class Scan {
   async maybePause(): Promise<void> {
     const { clock, scheduler } = this.#host;
     if (clock.nowMs() > this.#deadlineMs) {
-      const message = "The scan did not end in time: use a longer prefix or timeout.";
+      const message = "The scan timed out: use a more specific prefix or a longer timeout.";
       throw new ApiError("timeout", message, "not_applied");
     }
     if (scheduler.isSpent) await scheduler.pause();

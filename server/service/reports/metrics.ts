@@ -48,14 +48,22 @@ function consensusMetrics({ service, replica }: ReportSources): readonly string[
     metric("raftkv_server_has_leader", "Whether the node knows a leader.", leaderId !== null),
     metric("raftkv_server_is_leader", "Whether the node leads.", role === "leader"),
     metric("raftkv_server_is_learner", "Whether the node is a learner.", role === "learner"),
-    metric("raftkv_cluster_version", "The version of the data.", service.clusterVersion),
+    metric(
+      "raftkv_cluster_version",
+      "The cluster version: the data format that all members must support.",
+      service.clusterVersion,
+    ),
     metric("raftkv_server_term", "The node's term.", term),
-    metric("raftkv_server_leader_changes_seen_total", "Leaders seen.", monitor.leaderChanges),
+    metric(
+      "raftkv_server_leader_changes_seen_total",
+      "Leader changes that the node has seen.",
+      monitor.leaderChanges,
+    ),
     metric("raftkv_server_proposals_committed_total", "The commit index.", commitIndex),
     metric("raftkv_server_proposals_applied_total", "The applied index.", appliedIndex),
     metric(
       "raftkv_server_proposals_failed_total",
-      "Writes without a result.",
+      "Proposals that failed without a result, for example by a timeout.",
       monitor.failedProposals,
     ),
     metric("raftkv_server_apply_duration_seconds", "Time to apply a batch.", monitor.apply),
@@ -123,7 +131,11 @@ function requestMetrics({ routes }: Monitor): readonly string[] {
   const durations = routes.map(({ labels, durations }): Series => [labels, durations]);
   return [
     metric("raftkv_server_requests_total", "Responses, by route and HTTP status.", counts),
-    metric("raftkv_server_request_duration_seconds", "Time until the response.", durations),
+    metric(
+      "raftkv_server_request_duration_seconds",
+      "Time from a request to its response.",
+      durations,
+    ),
   ];
 }
 
@@ -155,11 +167,15 @@ function storeMetrics(
   return [
     metric("raftkv_memory_used_bytes", "The memory of the store, by part.", parts),
     metric("raftkv_memory_quota_bytes", "The smallest quota of a member.", quota.quotaBytes),
-    metric("raftkv_memory_full", "Whether the store refuses to grow.", quota.level === "full"),
-    metric("raftkv_mvcc_keys", "Present keys.", store.keys),
+    metric(
+      "raftkv_memory_full",
+      "Whether the store has reached its quota, and refuses writes that add data.",
+      quota.level === "full",
+    ),
+    metric("raftkv_mvcc_keys", "Keys at the current revision.", store.keys),
     metric(
       "raftkv_mvcc_db_total_size_in_use_in_bytes",
-      "Keys, values and history.",
+      "The size of keys, values and history.",
       stateBytes,
     ),
     metric("raftkv_mvcc_current_revision", "The current revision.", store.revision),
@@ -198,7 +214,7 @@ function nodeMetrics(
     ),
     metric(
       "raftkv_credentials_unusable",
-      "Credential files that the node refuses, or that others will.",
+      "Credential files that the node cannot use, or that others will refuse when it presents them.",
       node.unusable.length + node.faults.length,
     ),
   ];

@@ -133,7 +133,7 @@ export class Proposer {
         isTraced: explains,
       }),
       resolve: (reply) => {
-        invariant(reply.kind === "applied", "a proposal ends in a result");
+        invariant(reply.kind === "applied", "the reply to a proposal is of the kind applied");
         const { result, trace } = reply;
         if (!namesCaller && result.kind === "refused" && result.reason === "unauthenticated") {
           // The cluster has begun to require tokens, and this node had not applied that yet.

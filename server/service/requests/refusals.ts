@@ -24,7 +24,8 @@ export function transferFailureOf(reason: TransferRefusal): ApiError {
 
 /** Returns the error of a read on a node that lost its state to damage. */
 export function stateLostFailure(): ApiError {
-  const reason = "The node lost its state to damage and waits for a snapshot: try another node.";
+  const reason =
+    "The node lost its state to corruption, and is waiting for a snapshot: try another node.";
   return new ApiError("no_leader", reason);
 }
 

@@ -57,7 +57,7 @@ export class ReplicaRequests<Result> {
     this.send(limit, {
       inputOf: (requestId, deadlineMs) => ({ kind: "read", requestId, deadlineMs, mode }),
       resolve: (reply) => {
-        invariant(reply.kind === "readable", "a read ends in a moment to read at");
+        invariant(reply.kind === "readable", "the reply to a read is of the kind readable");
         resolve(reply.round);
       },
       reject,
