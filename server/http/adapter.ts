@@ -1,13 +1,14 @@
-// Serves a Hono app on the node's listener. To build a standard `Request` and `Response` costs about as much
-// as a whole read, so the app gets lazy ones, as under `@hono/node-server`. They implement the few members
-// that most requests use, and build the standard object when any other member is used.
+// Serves a Hono app on the node's listener. Building a standard `Request` and `Response` costs
+// about as much as a whole read of a key, so the app gets lazy substitutes, as it does under
+// `@hono/node-server`. They implement the few members that most requests use, and build the
+// standard object when any other member is used.
 
 import type { Context } from "hono";
 import type { StatusCode } from "hono/utils/http-status";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../listener/message.ts";
 import { type RequestTarget, targetOf } from "../listener/request_target.ts";
 
-/** Returns the handler with which the listener serves an app. */
+/** Wraps a Hono app as a request handler for the node's own listener. */
 export function listenerHandler(
   app: { readonly fetch: (request: Request) => Response | Promise<Response> },
 ): HttpHandler {
@@ -17,7 +18,10 @@ export function listenerHandler(
   };
 }
 
-/** Returns a request as the listener has read it; undefined if another server has. */
+/**
+ * Returns the listener's `HttpRequest` behind a `Request`; undefined if the request came through
+ * another server, such as `Deno.serve`.
+ */
 export function messageOf(request: Request): HttpRequest | undefined {
   return request instanceof LazyRequest ? request.message : undefined;
 }
@@ -36,12 +40,15 @@ export function newResponse(
   return c.newResponse(parts.body as StandardBody, parts.status as StatusCode, parts.headers);
 }
 
-/** No body lies in shared memory. */
+/**
+ * The body types that a standard `Request` or `Response` accepts. Casting to this type is safe,
+ * because no body is backed by a `SharedArrayBuffer`.
+ */
 type StandardBody = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array> | null;
 
 function partsOf(response: Response): HttpResponse {
   if (response instanceof LazyResponse && response.isLazy) return response.parts;
-  // The listener frames the body itself.
+  // The listener sets these two headers itself.
   const { "content-length": _, "transfer-encoding": __, ...headers } = Object.fromEntries(
     response.headers,
   );
@@ -95,7 +102,7 @@ class RequestHeaders {
   }
 
   get standard(): Headers {
-    // The pseudo-headers of HTTP/2 have no valid names.
+    // HTTP/2 pseudo-headers such as `:path` are not valid names for `Headers`.
     return this.#standard ??= new Headers([...this.#fields].filter(([name]) => name[0] !== ":"));
   }
 }
@@ -108,7 +115,7 @@ class LazyResponse {
     this.parts = parts;
   }
 
-  /** Whether the parts are still the whole truth. */
+  /** Whether no standard `Response` has been built yet, so that `parts` is still up to date. */
   get isLazy(): boolean {
     return this.#standard === undefined;
   }
@@ -155,8 +162,9 @@ class ResponseHeaders {
 }
 
 /**
- * Makes the instances of a class pass for objects like the sample. Each member that the class lacks is
- * that of its `standard`, also the runtime's hidden ones, which `new Request(request)` reads.
+ * Makes the instances of a class pass for objects of the same class as `sample`. Each member that
+ * the class lacks is forwarded to the instance's `standard` object. That includes the runtime's
+ * hidden members, which `new Request(request)` reads.
  */
 function imitate<Standard extends object>(
   { prototype }: { readonly prototype: { readonly standard: Standard } },

@@ -27,21 +27,26 @@ import { withTimeoutHint } from "./timeout_hint.ts";
 import { watchHandler } from "./watch_stream.ts";
 import { webSocketRoutes } from "./websocket_routes.ts";
 
-/** The parts of the app besides the node. */
+/** The options and optional interfaces of the HTTP app. */
 export interface AppOptions {
-  /** Receives unexpected errors: clients learn nothing of them, the operator must. */
+  /**
+   * Receives unexpected errors. Clients get no details of them, so they must be reported to the
+   * operator.
+   */
   readonly onInternalError: (thrown: unknown) => void;
-  /** The web pages that may use the API besides the node's own; none if not given. */
+  /**
+   * The origins of the web pages that may use the API, besides the node's own pages; none by default.
+   */
   readonly origins?: Origins | undefined;
   /** The databases of Deno KV, if the app serves them. */
   readonly denoKv?: Databases;
-  /** The calls of etcd's API, if the app serves its JSON gateway. */
+  /** Dispatches the calls of etcd's API, if the app serves etcd's JSON gateway. */
   readonly etcd?: Dispatcher;
-  /** The receiver of WebSockets, if the app accepts them. */
+  /** Takes over accepted WebSockets, if the app accepts any. */
   readonly sockets?: WebSocketConnections;
 }
 
-/** The operations whose responses are more than JSON. */
+/** The operations that need a handler of their own, because their response is not just a JSON body. */
 const HANDLERS: Partial<Record<OperationName, RouteHandler>> = {
   ...CLUSTER_HANDLERS,
   get: keyHandler,
@@ -74,7 +79,7 @@ export function createApp(
   app.route("/", pageRoutes());
 
   app.notFound((c: Context) =>
-    // It asks about the server as a whole (RFC 9110, section 9.3.7).
+    // `OPTIONS *` asks about the server as a whole (RFC 9110, section 9.3.7).
     c.req.method === "OPTIONS" && c.req.path === "*"
       ? replyEmpty(c)
       : replyFailure(c, new ApiError("route_not_found", c.req.path === "/" ? AT_ROOT : undefined))
@@ -95,9 +100,10 @@ export function errorHandler(
 }
 
 /**
- * Creates the app of a node that is still starting. It has `/livez`, and no leader for any other path.
+ * Creates the app of a node that is still starting. It serves `/livez`, and fails every other path
+ * with `no_leader`.
  *
- * @param options `headers` are added to that failure.
+ * @param options `headers` are added to the `no_leader` response.
  */
 export function createProbeApp(
   { origins, headers = {} }: {

@@ -40,7 +40,7 @@ const metricsHandler: ClusterHandler = async (c, route) => {
   return replyBytes(c, result, { type: "text/plain; version=0.0.4; charset=utf-8" });
 };
 
-/** Sends the audit log, with all changes that were acknowledged before the request. */
+/** Streams the audit log. It includes all changes that were acknowledged before the request. */
 export const auditHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const fields = auditLog.parse(await requestFields(c, route));
@@ -69,7 +69,10 @@ const backupHandler: ClusterHandler = async (c, route) => {
   });
 };
 
-/** The handlers of a node with any state machine, for the operations whose responses are more than JSON. */
+/**
+ * The handlers of the cluster operations whose response is not just a JSON body. They work with any
+ * state machine, not only with the key-value store.
+ */
 export const CLUSTER_HANDLERS: Partial<Record<OperationName, ClusterHandler>> = {
   snapshot: backupHandler,
   health: healthHandler,

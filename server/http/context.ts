@@ -1,4 +1,4 @@
-// The variable that the middleware of the API sets for its handlers.
+// Types for the Hono context variable `raftkv`, which the API's middleware sets for its handlers.
 
 import type { Context } from "hono";
 import type { Caller } from "@raftkv/core/kv";
@@ -7,34 +7,46 @@ import type { Route } from "../operations/routes.ts";
 import type { ServiceCall } from "../service/calls/service_call.ts";
 import type { Services, ServingNode, StoreService } from "../service/services.ts";
 
-/** A request to the API. Its path begins where the app is mounted. */
+/** The state of one request to the API. `path` is relative to where the app is mounted. */
 export interface ApiRequest<Service = StoreService> extends RequestTarget, Services<Service> {
-  /** The path under which the app is mounted, percent-encoded; else empty. */
+  /** The path under which the app is mounted, percent-encoded; empty if it is served at the root. */
   readonly base: string;
   readonly caller: Caller;
-  /** Empty until `withBody` has run, and valid until the response: a handler copies what it keeps. */
+  /**
+   * The request body. It is empty until `withBody` has run, and valid only until the response is
+   * sent, so a handler must copy the bytes that it keeps.
+   */
   body: Uint8Array;
-  /** Settles when a body that takes several slices is parsed. */
+  /** Settles when the body has been parsed. Handlers set it if parsing goes on asynchronously. */
   parsing?: Promise<unknown>;
 }
 
-/** The variables of the API. It shares their names with the app that mounts it, so it takes only one. */
+/**
+ * The Hono environment of the API. Context variables are shared with the app that mounts this one,
+ * so the API uses a single variable, `raftkv`.
+ */
 export interface ApiEnv<Service = StoreService> {
   readonly Bindings: {
     /** The address of the client, from `Deno.serve`. */
     readonly remoteAddr?: { readonly hostname?: string };
     /** The path under which the node itself serves the app; undefined if a Hono app has mounted it. */
     readonly raftkvBase?: string;
-    /** Whether the program that passes the request on decides which web pages may send it. */
+    /**
+     * Set if the program that forwards the request checks its origin itself. The CORS middleware
+     * then does nothing.
+     */
     readonly isOriginChecked?: true;
   };
   readonly Variables: { readonly raftkv: ApiRequest<Service> };
 }
 
-/** The environment in which the node itself serves the app. */
+/** The Hono bindings for a node that serves the app itself, at the root path. */
 export const AT_ROOT: ApiEnv["Bindings"] = { raftkvBase: "" };
 
-/** The part of Hono's context that handlers use. Without `set`, a store's will do where less is needed. */
+/**
+ * The part of Hono's context that handlers use. It omits `set`, so that the context of a node with
+ * a store can be passed to functions that need only a `ServingNode`.
+ */
 export interface ApiContext<Service = StoreService>
   extends Pick<Context<ApiEnv>, "req" | "res" | "env" | "error" | "newResponse"> {
   get(key: "raftkv"): ApiRequest<Service>;
@@ -43,10 +55,9 @@ export interface ApiContext<Service = StoreService>
 /** The context of a handler that needs no store. */
 export type ClusterContext = ApiContext<ServingNode>;
 
-/** Handles a request. */
 export type ApiHandler<Service = StoreService> = (c: ApiContext<Service>) => Promise<Response>;
 
-/** Responds to what a handler has thrown. */
+/** Turns an error that a handler has thrown into a response. */
 export type ApiErrorHandler<Service = StoreService> = (
   thrown: unknown,
   c: ApiContext<Service>,

@@ -1,12 +1,15 @@
-// The middleware for requests of web pages. Hono's `cors` only adds headers, and its `csrf` only looks at
-// forms: a node must also refuse the writes of foreign pages, and their reads under a foreign host name.
+// The CORS middleware. Hono's `cors` only adds headers, and its `csrf` only looks at forms. A node
+// must also refuse writes from pages of other origins, and their reads under a foreign host name.
 
 import type { Context, MiddlewareHandler } from "hono";
 import type { Origins } from "../config/origins.ts";
 import { failureResponse } from "../listener/message.ts";
 import { newResponse } from "./adapter.ts";
 
-/** Refuses the requests of foreign pages, and adds CORS headers for the allowed ones. */
+/**
+ * Refuses the requests of web pages whose origin is not allowed, and adds CORS headers for allowed
+ * origins.
+ */
 export function cors(origins: Origins): MiddlewareHandler {
   const check: MiddlewareHandler = async (c, next) => {
     if (c.env?.isOriginChecked) return await next();
@@ -35,12 +38,18 @@ export function cors(origins: Origins): MiddlewareHandler {
     origins.isEmpty && c.req.header("origin") === undefined ? next() : check(c, next);
 }
 
-/** Returns the host that the client has asked for. HTTP/2 and `fetch` name it in the URL alone. */
+/**
+ * Returns the host that the client has asked for. With HTTP/2 and `fetch` there is no `Host`
+ * header, so it comes from the URL.
+ */
 export function hostOf({ req }: Pick<Context, "req">): string {
   return req.header("host") ?? URL.parse(req.url)?.host ?? "";
 }
 
-/** The headers of the API that browsers hide from pages by default. */
+/**
+ * Matches the API's response headers that CORS must expose, since browsers hide them from pages by
+ * default.
+ */
 const EXPOSED = /^raftkv-|^etag$|^idempotent|^retry|^server-t/;
 const REQUEST_HEADERS =
   "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id";

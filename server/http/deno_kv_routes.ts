@@ -33,7 +33,7 @@ import { acceptsType, replyBytes, replyFailure } from "./response.ts";
 import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
 import { WINDOW_BYTES } from "../flow/mod.ts";
 
-/** Creates the sub-app of the databases. */
+/** Creates the Hono sub-app with the KV Connect routes of the Deno KV databases. */
 export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
   const { node, writes } = databases;
   const app = new Hono<ApiEnv>();
@@ -64,7 +64,8 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
     return replyBytes(c, await openWatch(call, watch), { isEndless: true });
   });
 
-  // The bare URL opens the database `default`. Mounted under `/store`, the route `/` would miss `/store/`.
+  // A POST to the app's root URL opens the database `default`. The pattern is `/*` because, with
+  // the app mounted under `/store`, the route `/` would not match `/store/`.
   app.post("/*", (c, next) => {
     // Clients of Deno KV always send a token.
     if (c.get("raftkv").path.length > 1 || c.req.header("authorization") === undefined) {
@@ -76,7 +77,10 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
   return app;
 }
 
-/** Returns the function that reads database and time limit of a request. */
+/**
+ * Returns a function that builds the `DatabaseCall` of a request: it reads the database and the
+ * timeout, and checks the protocol's headers.
+ */
 function callReader({ node, databaseOf }: Databases): (c: ApiContext) => DatabaseCall {
   return (c) => {
     const { path, query, caller } = c.get("raftkv");
@@ -95,7 +99,7 @@ function callReader({ node, databaseOf }: Databases): (c: ApiContext) => Databas
       PARAMETERS,
       (_, value) => timeoutMs = fieldOf("timeout", duration.safeParse(value)),
     );
-    // `fetch` in Deno has the same agent, but names a language.
+    // Deno's `fetch` sends the same `User-Agent` as `Deno.openKv`, but also sends `Accept-Language`.
     const isDenoClient = c.req.header("user-agent")?.startsWith("Deno/") === true &&
       c.req.header("accept-language") === undefined;
     const connection = messageOf(c.req.raw)?.source;
@@ -141,7 +145,8 @@ async function replyInPieces(
   wanted: readonly WantedRange[],
 ): Promise<Response> {
   const { service, caller } = c.get("raftkv");
-  // The protocol has no time limit of its own, and a client repeats a read that is refused.
+  // This wait ignores the request's timeout: KV Connect defines none, and a client retries a
+  // refused read.
   const body = await bodyInPieces(c, await read.pieces(), {
     sizeBytes: WINDOW_BYTES + read.valueBytesMax,
     pin: service.pinView(),
@@ -175,13 +180,16 @@ async function atomicWrite(
     return replyBytes(c, ATOMIC_WRITE_OUTPUT.encode(output), PROTOBUF);
   } catch (thrown) {
     if (!isHeadSent) throw thrown;
-    // The client gets the body alone; the status is for the metrics.
+    // The headers have been sent, so the client gets only the body. The status is for the metrics.
     const { status } = replyError(c, thrown, call.node);
     return replyBytes(c, lateFailureOf(apiErrorOf(thrown).outcome), { status });
   }
 }
 
-/** Responds with a failure as text. Clients repeat a request after any 5xx, without end. */
+/**
+ * Responds with a failure, as plain text unless the client prefers JSON. KV Connect clients retry
+ * any 5xx forever, so in plain text a write whose outcome is unknown gets a 409.
+ */
 function replyError(c: ApiContext, thrown: unknown, node: DatabaseNode): Response {
   const failure = apiErrorOf(thrown);
   const { code, message, outcome } = failure;
@@ -210,7 +218,9 @@ function invalid(reason: string): ApiError {
   return new ApiError("invalid_argument", `${reason}.`);
 }
 
-/** The status for clients of KV Connect by that of the failure, unless it is 400. */
+/**
+ * Maps the HTTP status of a failure to the status that KV Connect clients get. Any other becomes 400.
+ */
 const STATUSES: Readonly<Record<number, number>> = { 401: 401, 403: 403, 429: 503, 503: 503 };
 const PROTOBUF = { type: "application/x-protobuf" };
 const PARAMETERS = { has: (name: string) => name === "timeout", names: () => ["timeout"] };

@@ -1,4 +1,4 @@
-// etcd's JSON gateway: each method of its API as a POST.
+// etcd's JSON gateway, which offers each method of etcd's API as an HTTP POST.
 
 import { Buffer } from "node:buffer";
 import { Hono } from "hono";
@@ -29,7 +29,10 @@ import { piecesOfText } from "../flow/mod.ts";
 import { windowOf } from "../etcd/protocol/response_window.ts";
 import { beginChunk } from "../listener/http1/response.ts";
 
-/** Creates the sub-app of the gateway. Older clients use the paths of its previews. */
+/**
+ * Creates the Hono sub-app of etcd's JSON gateway. It also serves `/v3alpha` and `/v3beta`, which
+ * older clients use.
+ */
 export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   const { monitor } = dispatcher.service;
@@ -42,7 +45,8 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
       routes.set(path, measured(route, { handle, onError }));
     }
   }
-  // Three routes in place of eighty, which the router would compile at every start and try for every path.
+  // One wildcard route per version prefix replaces eighty separate routes, which the router would
+  // compile at every start and try for every path.
   for (const version of GATEWAY_PREFIXES) {
     app.post(`${version}/*`, async (c) => {
       const request = c.get("raftkv");
@@ -55,7 +59,10 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   return app;
 }
 
-/** Returns the paths of the gateway, where tokens and failures have etcd's form. */
+/**
+ * Returns the hooks with which the authentication middleware handles the gateway's paths, where
+ * tokens and errors have etcd's format.
+ */
 export function foreignPathsOf(dispatcher: Dispatcher): ForeignPaths {
   return {
     callerAt: (path, request, client) =>
@@ -82,7 +89,10 @@ export function startingEtcdRoutes(): Hono {
 
 const GATEWAY_PREFIXES = ["/v3", "/v3beta", "/v3alpha"];
 const VERSIONS = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.5.0" });
-/** The node checks the permissions of a call when it reads, as etcd does. */
+/**
+ * A permission check that always passes. Like etcd, the node checks permissions when it reads the
+ * data, and not again while it sends the response.
+ */
 const ALREADY_CHECKED = () => null;
 const LATE_MESSAGE_MS = 5_000;
 const JSON_TYPE = { type: "application/json" };
@@ -91,7 +101,10 @@ function metadataOf({ headers }: Request): Metadata {
   return { get: (name) => headers.get(`grpc-metadata-${name}`) ?? headers.get(name) ?? undefined };
 }
 
-/** Serves a call. The head of a stream waits for its first message, so that an error has its status. */
+/**
+ * Serves one call of the gateway. The headers of a streaming response wait for its first message,
+ * so that an early error still gets its own HTTP status.
+ */
 async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): Promise<Response> {
   const { caller, body } = c.get("raftkv");
   const method: Method = METHODS[name];
@@ -148,7 +161,7 @@ async function* requestsOf(
   let isFirst = true;
   try {
     for (const part of splitJson(text)) {
-      // The first message has counted as the request of HTTP.
+      // The first message was already counted, as the HTTP request.
       if (!isFirst) monitor.clients.onRequest(call.caller);
       isFirst = false;
       yield await requestOf(method, part, dispatcher);
@@ -161,11 +174,12 @@ async function* requestsOf(
 }
 
 /**
- * Calls back if the client leaves before its response begins.
+ * Calls `onLeft` if the client disconnects before its response begins.
  *
- * Under another server only the request's signal tells that, and `Deno.serve` prints a warning once a
- * handler has read it. So the node reads it for a stream only if the first message is late. For a lock
- * or a campaign it reads it at once, since a client that has left must not win.
+ * Under a server other than the node's listener, only the request's `signal` reports that, and
+ * `Deno.serve` prints a warning once a handler has accessed it. So for a stream, the node accesses
+ * the signal only if the first message is late. For a lock or a campaign it does so at once, since
+ * a client that has disconnected must not win.
  */
 function whenClientLeaves(c: ApiContext, onLeft: () => void, { kind }: Method): Disposable | null {
   const { raw } = c.req;
@@ -183,7 +197,7 @@ function whenClientLeaves(c: ApiContext, onLeft: () => void, { kind }: Method): 
   return { [Symbol.dispose]: () => timer.cancel() };
 }
 
-/** Waits for a promise, or throws the reason for which the call ends first. */
+/** Waits for a promise. If the call ends first, it rejects with the reason for that end. */
 function unlessEnded<Value>({ signal }: OpenCall, promise: Promise<Value>): Promise<Value> {
   return new Promise((resolve, reject) => {
     const onAbort = () => reject(signal.reason);
@@ -209,7 +223,7 @@ async function replyMessage(
   return replyBytes(c, body, JSON_TYPE);
 }
 
-/** A stream whose first response has come. */
+/** A streaming call whose first response message is available. */
 interface BegunStream {
   readonly first: IteratorResult<Message>;
   readonly responses: AsyncIterator<Message>;
@@ -218,14 +232,17 @@ interface BegunStream {
   readonly method: Method;
 }
 
-/** Sends each message as one line in one chunk: some clients parse each chunk by itself. */
+/**
+ * Streams each response message as one line of JSON in a single HTTP chunk, because some clients
+ * parse each chunk separately.
+ */
 function linesOf(
   c: ApiContext,
   { method, first, responses, call, errorOf }: BegunStream,
 ): ReadableStream<Uint8Array> {
   const type = typeOf(method.response);
   let ready: IteratorResult<Message> | null = first;
-  /** The rest of a line. */
+  /** The remaining bytes of the line that is being sent. */
   let pieces: AsyncIterator<Uint8Array, undefined> | null = null;
   let isCanceled = false;
   const nextPiece = async (): Promise<Uint8Array | null> => {
@@ -258,7 +275,10 @@ function linesOf(
   }, { highWaterMark: 0 });
 }
 
-/** Yields a line. A long one is encoded twice, since a chunk begins with its size. */
+/**
+ * Yields the bytes of one JSON line. A long line is encoded twice, first only to measure it, since
+ * an HTTP chunk begins with its size.
+ */
 async function* linePieces(
   c: ApiContext,
   { type, message }: { readonly type: MessageType; readonly message: Message },
@@ -282,12 +302,15 @@ async function* linePieces(
     yield* encode();
     return;
   }
-  // Another server would make a chunk of each piece.
+  // Another server would send each part as a separate HTTP chunk, so the line is joined in memory.
   const window = await budget.responses.acquire(wholeRequest(c, sizeBytes));
   yield await Array.fromAsync(encode()).then(Buffer.concat).finally(window.release);
 }
 
-/** Has the fields of both generations of etcd's gateway. */
+/**
+ * Encodes an error as a line of a stream. It has the fields of both the older and the newer format
+ * of etcd's gateway.
+ */
 function errorLineOf({ code, message }: GrpcError): Uint8Array {
   const error = { code, grpc_code: code, http_code: httpStatusOf(code), message };
   return Buffer.from(`${JSON.stringify({ error })}\n`);

@@ -1,4 +1,5 @@
-// Sends a large response within its window: in pieces, or whole.
+// Sends a large response, in chunks or whole. Either way the response first reserves a window: a
+// share of the node's memory for responses (../flow/response_windows.ts).
 
 import { ApiError } from "@raftkv/core/api";
 import {
@@ -10,13 +11,17 @@ import {
 import { messageOf } from "./adapter.ts";
 import type { ClusterContext } from "./context.ts";
 
-/** The window of a body, and the check of its client's permission before each piece. */
+/**
+ * The memory to reserve for a streamed body, and `check`, which verifies the client's permission
+ * again before each chunk.
+ */
 export interface BodyOptions extends Partial<Omit<WindowRequest, "connection" | "onEvicted">> {
   readonly check: () => ApiError | null;
 }
 
 /**
- * Waits for a window, and returns a body that is created as its client reads.
+ * Waits for a response window (reserved memory), and returns a body whose chunks are created as the
+ * client reads them.
  *
  * @throws {ApiError} `timeout` if no window becomes free, or the failure of the check
  */
@@ -30,20 +35,30 @@ export async function bodyInPieces(
   return ReadableStream.from(await streamed.open({ ...request, connection }));
 }
 
-/** Throws the failure of a wait for a window as the HTTP API and Deno KV name it. */
+/**
+ * Rethrows the failure of a wait for a response window. `timeout` becomes `overloaded`, which is
+ * how the HTTP API and Deno KV report it.
+ */
 export function throwAsOverloaded(thrown: unknown): never {
   const isTimeout = thrown instanceof ApiError && thrown.code === "timeout";
   throw isTimeout ? new ApiError("overloaded", thrown.message) : thrown;
 }
 
-/** Returns the request for a window that holds a whole body, and the values that it is made of. */
+/**
+ * Returns the memory reservation for a response that is sent whole: twice the size of the body, to
+ * cover the body and the values that it is built from.
+ */
 export function wholeRequest(c: ClusterContext, bodyBytes: number): WindowRequest {
-  // An evicted body stays with its connection, and the listener disconnects those that hold too much.
+  // Eviction cannot take back a body that its connection already holds. The listener disconnects
+  // the connections that hold too much memory.
   const onEvicted = () => {};
   return { sizeBytes: 2 * bodyBytes, connection: messageOf(c.req.raw)?.connection, onEvicted };
 }
 
-/** Creates a response, and keeps its window until it is sent. Only the node's own listener tells when that is. */
+/**
+ * Creates a response, and keeps its memory window reserved until it has been sent. Only the node's own
+ * listener reports that; under another server, the window is released once the response is created.
+ */
 export async function replyWhole(
   c: ClusterContext,
   window: ResponseWindow,

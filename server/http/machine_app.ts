@@ -1,5 +1,5 @@
-// The HTTP API of a node that replicates another state machine than the store: the store's routes for
-// members, status, health, metrics and backups.
+// The HTTP API of a node that replicates a program's own state machine instead of the key-value
+// store. It has only the routes for members, status, health, metrics and backups.
 
 import { type Context, Hono } from "hono";
 import { ApiError, OPERATIONS } from "@raftkv/core/api";
@@ -29,7 +29,8 @@ export function createMachineApp(
   app.use(both(cors(origins), authenticate(services)));
   app.use(async (c: Context<ApiEnv<ServingNode>>, next) => {
     const { caller, path } = c.get("raftkv");
-    // Another server that mounts the app may be reachable from anywhere.
+    // The token of nodes without a secret is accepted only on the members route, and only on the
+    // node's own listener: another server that mounts the app may be reachable from anywhere.
     const isAsPeer = path === OPERATIONS.members.path && messageOf(c.req.raw) !== undefined;
     if (guard.isVisitor(caller) && !isAsPeer) return replyFailure(c, guard.refusal);
     await next();

@@ -1,5 +1,5 @@
-// The middleware of the API, in the order in which a request passes it. Where nothing is left to do, it
-// returns `next()`, since every `await` slows every request.
+// The middleware of the API, in the order in which a request passes through it. A middleware with
+// nothing left to do returns `next()` without awaiting it, since every `await` slows every request.
 
 import type { Context, Handler, MiddlewareHandler, Next } from "hono";
 import { ApiError } from "@raftkv/core/api";
@@ -34,20 +34,26 @@ export function both(
   return (c, next) => outer(c, () => inner(c, next));
 }
 
-/** The ways in which the paths of another protocol differ from the API's own. */
+/**
+ * Hooks for the paths of another protocol, such as etcd's gateway, which identify callers and
+ * report errors differently from the native API.
+ */
 export interface ForeignPaths {
   /** Returns the caller of a request to one of these paths; null for any other path. */
   readonly callerAt: (path: string, request: Request, client: Client) => Caller | null;
-  /** Responds to a request that the listener could not read. */
+  /**
+   * Creates the error response for a request that the middleware refuses, such as one that the
+   * listener could not read.
+   */
   readonly refuse: (c: ClusterContext, failure: ApiError) => Response;
 }
 
 const NO_FOREIGN_PATHS: ForeignPaths = { callerAt: () => null, refuse: replyFailure };
 
 /**
- * Identifies the caller by its bearer token or its certificate, counts its request, and refuses one that is
- * malformed or meant for another store. Permissions depend on the keys in a request, so `execute` checks
- * them, for WebSockets too.
+ * Identifies the caller by its bearer token or certificate, counts the request, and refuses it if
+ * it is malformed or meant for another store. It does not check permissions: they depend on the
+ * keys in a request, so `execute` checks them, for WebSockets too.
  */
 export function authenticate(
   { service, admin, reports }: Services<ServingNode>,
@@ -72,7 +78,10 @@ export function authenticate(
   };
 }
 
-/** Refuses a request for another store: this node cannot reach that store's leader. */
+/**
+ * Returns a failure if the `Accept` header names another store than this node's, and else null. The
+ * code is `no_leader`, since this node cannot reach that store's leader.
+ */
 function storeFailure({ clusterId, storeId }: ServingNode, accept: string): ApiError | null {
   if (!isOtherStore({ clusterId, storeId }, decodeAcceptedStore(accept))) return null;
   return new ApiError(
@@ -81,7 +90,10 @@ function storeFailure({ clusterId, storeId }: ServingNode, accept: string): ApiE
   );
 }
 
-/** Returns the caller of a request. */
+/**
+ * Identifies the caller of a request: its credential (from the bearer token or the certificate),
+ * its address and its request id.
+ */
 export function callerOf(
   { guard }: ServingNode,
   { headers, address = "", commonName }: {
@@ -98,8 +110,8 @@ export function callerOf(
 }
 
 /**
- * Counts, times, logs and traces the requests of a route. It wraps the handler, which costs less than a
- * further middleware.
+ * Wraps a handler so that the requests of its route are counted, timed, logged and traced. A
+ * wrapper costs less than another middleware.
  */
 export function measured<Service extends ServingNode>(
   route: RouteMonitor,
@@ -126,8 +138,8 @@ export function measured<Service extends ServingNode>(
 }
 
 /**
- * Gives a handler the body. It gets a large one only from a caller with a valid token, within the node's
- * budget of bytes, and in a slice of the scheduler.
+ * Wraps a handler so that the request body is read before it runs. A large body needs a valid
+ * token, counts against the node's memory budget, and is handled in a time slice of the scheduler.
  */
 export function withBody<Service extends ServingNode>(
   handler: ApiHandler<Service>,
@@ -142,7 +154,10 @@ export function withBody<Service extends ServingNode>(
   };
 }
 
-/** Handles a request after the earlier writes of its connection, and holds later ones until it is parsed. */
+/**
+ * Handles a request once the earlier writes of its connection have been parsed, and makes later
+ * writes wait until this one is parsed.
+ */
 async function handleInOrder(
   c: ClusterContext,
   handle: () => Promise<Response>,
@@ -168,8 +183,9 @@ async function handleInOrder(
 }
 
 /**
- * Reads the body from another server. A large one needs a token as soon as it proves large. It waits for a
- * reservation before it takes any of the budget, so that a burst does not fill the budget with parts.
+ * Reads the body of a request that came through another server, and then calls `handle`. The token is
+ * checked as soon as the body turns out to be large. A still larger body waits for a reservation before
+ * it takes memory from the budget, so that a burst does not fill the budget with incomplete bodies.
  */
 async function receiveStream(
   c: ClusterContext,
@@ -223,14 +239,17 @@ async function* chunksOf(c: ClusterContext): AsyncGenerator<Uint8Array> {
     throw new ApiError("body_too_large");
   }
   try {
-    // Hono keeps a body that other middleware has read.
+    // If other middleware has already read the body, Hono has cached it.
     yield* req.raw.bodyUsed ? [new Uint8Array(await req.arrayBuffer())] : req.raw.body ?? [];
   } catch {
     throw new ApiError("invalid_body", "The body ended early.");
   }
 }
 
-/** Ends the routes of a path: it lists their methods in response to OPTIONS, and with a 405 to others. */
+/**
+ * Returns the fallback handler of a path that supports `methods`. It lists them in the `Allow`
+ * header: with a 204 for OPTIONS, and with a 405 for any other method.
+ */
 export function allow(...methods: readonly string[]): Handler<ApiEnv<ServingNode>> {
   const all = [...methods, "OPTIONS", ...(methods.includes("GET") ? ["HEAD"] : [])];
   const headers = { allow: all.sort().join(", ") };

@@ -33,7 +33,10 @@ export function fetchHandler(
   };
 }
 
-/** Returns the path as a client sends it: percent-encoded, and without a final slash. */
+/**
+ * Validates a base path, and returns it as a client sends it: percent-encoded, and without a final
+ * slash.
+ */
 function parseBasePath(path: string): string {
   if (!/^$|^\/[^?#]*$/.test(path)) {
     throw new TypeError(
@@ -52,17 +55,23 @@ export function getPath(request: Request, options?: { readonly env?: unknown }):
   return rawTargetOf(request).path.slice(env?.raftkvBase?.length) || "/";
 }
 
-/** Returns the part of a path that leads to the app. Only middleware with the route `/*` may call it. */
+/**
+ * Returns the prefix of `path` under which the app is mounted. Only middleware with the route `/*`
+ * may call it.
+ */
 export function baseOf(c: ClusterContext, path: string): string {
   return c.env?.raftkvBase ?? path.split("/", splitRoutingPath(routeOf(c.req)).length).join("/");
 }
 
-/** The handlers that match a request, each with its route. */
+/**
+ * The shape of Hono's internal match result: the handlers that match a request, each with its route.
+ */
 type MatchResult = readonly [readonly (readonly [readonly [unknown, RouterRoute]])[]];
 
 /**
- * Returns the route of the running handler in the outermost app. That app may come from any copy of Hono 4
- * or 5, and `routePath` of `hono/route` reads a symbol that differs from copy to copy.
+ * Returns the route pattern of the running handler, as the outermost app sees it. That app may come
+ * from any copy of Hono 4 or 5, so this cannot use `routePath` of `hono/route`, which reads a
+ * symbol that differs from copy to copy.
  */
 function routeOf(request: HonoRequest): string {
   if ("routePath" in request) return String(request.routePath);

@@ -7,20 +7,23 @@ import type { ServingNode } from "../service/services.ts";
 import type { ApiEnv, ApiErrorHandler, RouteHandler } from "./context.ts";
 import { allow, measured, withBody } from "./middleware.ts";
 
-/** The parts of a sub-app besides its routes. */
+/** How `operationRoutes` finds the handler of each route, records metrics and responds to errors. */
 export interface RoutesOptions<Service, Call> {
   readonly handlerOf: (route: Route<Call>) => RouteHandler<Service, Call>;
   readonly monitor: Monitor;
   readonly onError: ApiErrorHandler<Service>;
 }
 
-/** Creates the sub-app of one subject. All methods of a path belong to the same subject. */
+/**
+ * Creates a Hono sub-app for a group of routes, such as those of one `subject` in the table of
+ * operations. All methods of a path must be in the same group.
+ */
 export function operationRoutes<Service extends ServingNode, Call>(
   routes: readonly Route<Call>[],
   { handlerOf, monitor, onError }: RoutesOptions<Service, Call>,
 ): Hono<ApiEnv<Service>> {
   const app = new Hono<ApiEnv<Service>>();
-  // `/v1/kv/*` also matches `/v1/kv`, and the first match responds.
+  // Shorter paths come first: `/v1/kv/*` also matches `/v1/kv`, and the first match responds.
   const sorted = routes.toSorted((a, b) => a.path.length - b.path.length);
   for (const [path, ofPath] of Map.groupBy(sorted, ({ path }) => path)) {
     const pattern = patternOf(path);

@@ -1,5 +1,5 @@
-// The pages of a node. They hold no data, so they need no token. They name their files and the API by
-// relative URLs, so they work wherever the app is mounted.
+// The web pages that a node serves. They hold no data, so they need no token. They refer to their
+// files and to the API by relative URLs, so they work wherever the app is mounted.
 
 import { Hono } from "hono";
 import { type OpenApiDocument, openApiDocument } from "../openapi/document.ts";
@@ -13,7 +13,7 @@ import { requestFields } from "./request_fields.ts";
 import { acceptsType, reply, replyBytes, replyEmpty } from "./response.ts";
 import { staticFile } from "./static_file.ts";
 
-/** Creates the sub-app of the reference, the playground and the dashboard. */
+/** Creates the Hono sub-app that serves the API reference, the playground and the dashboard. */
 export function pageRoutes(): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   app.route("/", referenceRoutes());
@@ -54,7 +54,7 @@ function referenceRoutes(): Hono<ApiEnv> {
   return app;
 }
 
-/** The packed files of a page, by name. */
+/** The files of a web page by name, each compressed with gzip and in base64. */
 type Files = Readonly<Record<string, string>>;
 
 function fileRoutes(files: Files): Hono<ApiEnv> {

@@ -7,7 +7,7 @@ import { quote } from "../operations/operation.ts";
 /**
  * Parses a query and calls back for each decoded parameter.
  *
- * @param known Whether the route has a parameter; `names` lists them for the error message.
+ * @param known `has` tells whether the route has a parameter. `names` lists all, for the error message.
  * @throws {ApiError} `invalid_argument`
  */
 export function parseQuery(

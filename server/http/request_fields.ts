@@ -1,5 +1,6 @@
-// Collects the fields of a request from path, query, headers and body. Hono's `param` and `query` pass
-// over bad percent-encoding and repeated names, and its `json` rounds numbers and parses in one step.
+// Collects the fields of a request from its path, query, headers and body. Hono's helpers do not
+// fit: `param` and `query` ignore bad percent-encoding and repeated names, and `json` rounds
+// numbers and parses the whole body in one step.
 
 import { ApiError } from "@raftkv/core/api";
 import { fieldsOf, type JsonFields, JsonInput } from "../json/json_input.ts";
@@ -11,9 +12,10 @@ import { parseQuery } from "./query.ts";
 import { runSteps, STEP_WORK, type Steps } from "../steps.ts";
 
 /**
- * Collects the fields of a request, still unvalidated. Only a long body takes a promise.
+ * Collects the fields of a request, without validating their values. Returns a promise only if the
+ * body is too long to parse at once.
  *
- * @throws {ApiError} if one is unknown or there twice, or the whole cannot be read
+ * @throws {ApiError} if a field is unknown or repeated, or the request cannot be parsed
  */
 export function requestFields(
   c: ClusterContext,
@@ -29,7 +31,7 @@ export function requestFields(
   if (!schema.hasBody) return fields;
   refusePartialBody(c);
   if (schema.takesBytes && BYTES_TYPE.test(c.req.header("content-type") ?? "")) {
-    // The listener reads the next request into the same bytes.
+    // A copy, since the listener reuses this buffer for the next request.
     fields.value = body.slice();
     return fields;
   }
@@ -42,7 +44,7 @@ export function requestFields(
 }
 
 /**
- * Refuses a write with a condition that would be ignored.
+ * Refuses a write that has `If-Match` or `If-None-Match` although its operation would ignore them.
  *
  * @throws {ApiError} `invalid_argument`
  */
@@ -55,7 +57,8 @@ export function refuseCondition(c: ClusterContext, { groups, condition }: Reques
 }
 
 /**
- * Refuses a compressed body and a part of a value: stored as it is, either would be another value.
+ * Refuses a body with `Content-Encoding` or `Content-Range`. Storing compressed or partial bytes as
+ * they are would store another value than the client meant.
  *
  * @throws {ApiError} `unsupported_encoding`, or `invalid_argument`
  */
@@ -72,11 +75,11 @@ function refusePartialBody(c: ClusterContext): void {
   }
 }
 
-/** Returns the field that stands in a path where its template has braces. */
+/** Extracts the path parameter that a route template such as `/v1/kv/{key}` marks with braces. */
 function pathFields(path: string, template: string): JsonFields {
   const open = template.indexOf("{");
   if (open < 0) return {};
-  // The segments before it may be percent-encoded, so their lengths tell nothing.
+  // Count slashes instead of characters, since the earlier segments may be percent-encoded.
   let start = 0;
   for (let at = 0; at < open; at++) if (template[at] === "/") start = path.indexOf("/", start) + 1;
   const rest = path.slice(start);
@@ -127,7 +130,7 @@ function addBodyFields(
   return Object.assign(fields, given);
 }
 
-/** Parses a slice, and returns whether it was the last. */
+/** Parses the next part of a JSON body, and returns whether the body is complete. */
 function parseSlice(input: JsonInput, { failures }: RequestSchema): boolean {
   const isLast = input.readSlice();
   input.checkComplete(input.result, failures);
@@ -140,5 +143,5 @@ function* parseRest(input: JsonInput, schema: RequestSchema): Steps<void> {
   yield STEP_WORK;
 }
 
-/** The media type of bytes. Any other means JSON. */
+/** Matches the `Content-Type` of a body of raw bytes. A body of any other type is parsed as JSON. */
 const BYTES_TYPE = /^\s*application\/octet-stream\s*(?:;|$)/i;

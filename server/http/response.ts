@@ -9,15 +9,14 @@ import { messageOf, newResponse } from "./adapter.ts";
 import type { ClusterContext } from "./context.ts";
 import { type ResponseInfo, serverTiming } from "../service/response_info.ts";
 
-/** Options of a response. */
 export interface ReplyOptions {
   /** The HTTP status; 200 if not given. */
   readonly status?: number;
-  /** The revision that the response reflects; the node's present one if not given. */
+  /** The store revision that the response reflects; by default the node's current revision. */
   readonly revision?: number | undefined;
   /** Details of how the node served the request. */
   readonly served?: ResponseInfo;
-  /** The media type, if it is not the usual one of the function. */
+  /** The `Content-Type` of a response from `replyBytes`; by default `application/octet-stream`. */
   readonly type?: string;
   /** The entity tag of a key. */
   readonly etag?: string | undefined;
@@ -27,7 +26,7 @@ export interface ReplyOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** Creates a response of JSON. The line feed at the end is for terminals. */
+/** Creates a JSON response. It ends with a line feed, so that it prints well in a terminal. */
 export function reply(c: ClusterContext, json: string, options: ReplyOptions = {}): Response {
   return respond(c, { body: `${json}\n`, headers: contentHeaders("application/json") }, options);
 }
@@ -49,7 +48,7 @@ export function replyBytes(
   options: ReplyOptions,
 ): Response {
   const headers = contentHeaders(options.type ?? "application/octet-stream");
-  // A proxy that collects a response before it forwards it would never forward a watch.
+  // A proxy that buffers a whole response before it forwards it would never forward a watch.
   if (body instanceof ReadableStream) headers["x-accel-buffering"] = "no";
   return respond(c, { body, headers }, options);
 }
@@ -68,8 +67,8 @@ function respond(
   const parts = { status, headers, body, isEndless };
   addNodeHeaders(headers, c.get("raftkv").service, options);
   if (messageOf(c.req.raw) !== undefined) return newResponse(c, parts);
-  // Another server may compress. That would hold back the events of a watch, and weaken an entity tag,
-  // which `If-Match` then refuses.
+  // The server that mounts the app may compress responses. That would delay the events of a watch,
+  // and turn an entity tag into a weak one, which `If-Match` then refuses.
   if ((isEndless || etag !== undefined) && c.req.header("accept-encoding") !== undefined) {
     headers["cache-control"] += ", no-transform";
   }
@@ -84,12 +83,15 @@ function contentHeaders(type: string): Record<string, string> {
     "content-type": type,
     // A cached response would break linearizable reads.
     "cache-control": "no-store",
-    // A stored value may look like HTML: no browser must render it.
+    // A stored value may look like HTML, and browsers must not render it.
     "x-content-type-options": "nosniff",
   };
 }
 
-/** Adds the headers that say who responds and how, and then those of the options. */
+/**
+ * Adds the headers that identify the node, its cluster and its leader, and that say how the request
+ * was served. The headers in the options come last.
+ */
 function addNodeHeaders(
   headers: Record<string, string>,
   service: ServingNode,
@@ -113,8 +115,8 @@ function addNodeHeaders(
 }
 
 /**
- * Whether the client prefers a type to the usual one. The type must be in `Accept`: a wildcard is not
- * enough, so that programs that accept anything get the usual type.
+ * Whether the `Accept` header prefers `type` to the default type, `usual`. The header must name
+ * `type` explicitly, so that programs that send a wildcard get the default.
  */
 export function acceptsType(
   c: ClusterContext,
@@ -128,5 +130,8 @@ export function acceptsType(
   return accepts({ headers: new Headers({ accept }) }, type, usual) === type;
 }
 
-/** The part of `Accept` and `Accept-Encoding` that the node reads. Each item costs microseconds. */
+/**
+ * How many characters of `Accept` and `Accept-Encoding` the node reads, since parsing each item
+ * costs microseconds.
+ */
 export const ACCEPT_LENGTH_MAX = 2_048;

@@ -17,7 +17,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   ".svg": "image/svg+xml",
 };
 
-/** A page loads only files of this node, and no other site can embed it. */
+/** Lets a page load only files of this node, and keeps other sites from embedding it. */
 const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -32,7 +32,7 @@ const CONTENT_SECURITY_POLICY = [
 
 /** A file as `deno task build pages` packs it. */
 export interface StaticFile {
-  /** Its extension decides the content type. */
+  /** The file name, whose extension decides the content type. */
   readonly name: string;
   /** The content, compressed with gzip and in base64. */
   readonly packed: string;
@@ -45,7 +45,7 @@ export function staticFile({ name, packed }: StaticFile): (c: ApiContext) => Res
   let gzip: Uint8Array | undefined;
   let identity: Uint8Array | undefined;
   return (c) => {
-    // Weak, because both encodings have it.
+    // The tag is weak, because the compressed and the plain form share it.
     etag ??= `W/"${createHash("sha256").update(packed).digest("base64url")}"`;
     gzip ??= Uint8Array.fromBase64(packed);
     const headers: Record<string, string> = {

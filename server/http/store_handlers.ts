@@ -1,5 +1,5 @@
-// The handler of operations that respond with JSON, and those of keys, which also respond with the bytes
-// of a value, with 304, or with lines.
+// HTTP handlers for the store: the general one for operations that respond with JSON, and those for
+// reading keys, which may also respond with raw bytes, a 304 or newline-delimited JSON.
 
 import { invariant, LIMITS } from "@raftkv/core";
 import { freeBytes } from "@raftkv/core/internal";
@@ -52,7 +52,7 @@ export const operationHandler: RouteHandler = async (c, route) => {
   }
   if (call.kind === "propose") call = { ...call, connection: messageOf(c.req.raw)?.source };
   const executed = await execute(service, call, caller);
-  // A write has taken effect, so that its response can neither wait nor be refused.
+  // A write has already taken effect, so its response must neither wait for memory nor be refused.
   if (call.kind !== "read" || typeof executed.result.json === "string") {
     return replyExecuted(c, executed);
   }
@@ -63,7 +63,10 @@ export const operationHandler: RouteHandler = async (c, route) => {
   return replyInPieces(c, piecesOfText(parts, "\n"), { call, revision, served, type: JSON_TYPE });
 };
 
-/** Adds the right form to the refusal of a body. Other stores take the bare value. */
+/**
+ * Appends the expected form of the body to the error of a malformed PUT. Other stores take the bare
+ * value as the body.
+ */
 function withFormOfPut(error: unknown): unknown {
   if (!(error instanceof ApiError)) return error;
   if (error.code !== "invalid_json" && error.code !== "invalid_body") return error;
@@ -71,7 +74,10 @@ function withFormOfPut(error: unknown): unknown {
   return new ApiError(error.code, `${error.message} ${form}`);
 }
 
-/** Repeats a read once its response has a window, so that it holds no result while it waits. */
+/**
+ * Waits for a response window (reserved memory), and then repeats the read. This way the request
+ * holds no result in memory while it waits.
+ */
 async function readAgain(c: ApiContext, call: ReadCall): Promise<Response> {
   const { service, caller } = c.get("raftkv");
   const request = { ...wholeRequest(c, LIMITS.listBytesMax), waitMsMax: call.timeoutMs };
@@ -83,7 +89,7 @@ async function readAgain(c: ApiContext, call: ReadCall): Promise<Response> {
   );
 }
 
-/** Responds to a read with pieces that come from a view of the store. */
+/** Streams the response to a read in chunks, which are created from an immutable view of the store. */
 async function replyInPieces(
   c: ApiContext,
   pieces: Pieces,
@@ -104,7 +110,8 @@ function replyExecuted(c: ApiContext, { result, served }: Executed): Response | 
   const options = { revision, served, etag, headers: replayed && REPLAYED };
   if (typeof json === "string") return reply(c, json, options);
   const { host, budget } = c.get("raftkv").service;
-  // Without the budget to hold a value and its text until later slices, the node writes it now.
+  // Writing the JSON in later time slices keeps the value and its text in memory. If the budget has
+  // no capacity for that, the node writes it at once.
   const heldBytes = 3 * valueBytes;
   if (!budget.maybeTake(heldBytes)) return reply(c, finishSteps(json), options);
   return runSteps(json, { scheduler: host.scheduler, hasBegun: true })
@@ -112,7 +119,7 @@ function replyExecuted(c: ApiContext, { result, served }: Executed): Response | 
     .then((text) => reply(c, text, options));
 }
 
-/** Responds with a key as JSON or as its bytes, or with 304. */
+/** Handles the read of one key. Responds with JSON, with the raw bytes of the value, or with 304. */
 export const keyHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const fields = requestFields(c, route);
@@ -133,7 +140,10 @@ export const keyHandler: RouteHandler = async (c, route) => {
   return replyInPieces(c, pieces, { ...options, type: JSON_TYPE });
 };
 
-/** Creates the read of a key. It stands apart from the handler, whose result its closure would keep alive. */
+/**
+ * Creates the call that reads one key. It is a separate function because a closure inside
+ * `keyHandler` would keep that handler's result in memory.
+ */
 function keyCall(c: ApiContext, query: GetRequest): ReadCall<KeyResult> {
   return findCall(query, (found, reader) => ({
     found,
@@ -142,7 +152,7 @@ function keyCall(c: ApiContext, query: GetRequest): ReadCall<KeyResult> {
   }));
 }
 
-/** Yields copies, since a program that mounts the app may change them. */
+/** Splits a value into chunks. They are copies, since a program that mounts the app may modify them. */
 function* piecesOfBytes(bytes: Uint8Array): Generator<Uint8Array> {
   const pieceBytes = WINDOW_BYTES / 2;
   for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.slice(at, at + pieceBytes);
@@ -167,17 +177,25 @@ function replyKey(
 
 interface KeyResult {
   readonly found: FoundKey;
-  /** The same without a copy of the value, if that is large. */
+  /**
+   * Like `found`, but the value points into the store's memory instead of being a copy; null unless
+   * the value is large.
+   */
   readonly viewed: FoundKey | null;
   readonly form: Form;
 }
 
-/** A `document` is JSON around a long JSON value, which is copied as it is stored. */
+/**
+ * How to respond to the read of a key: with a 304 (`unchanged`), the raw `bytes`, a `document`, or
+ * a prepared JSON response. A `document` is JSON around a long JSON value, which is copied as it is
+ * stored.
+ */
 type Form = "unchanged" | "bytes" | "document" | ServiceResponse;
 
 /**
- * Chooses the form of a response, and writes its JSON. That is part of the read, which is paced: responses
- * that waited for a later turn would each hold a copy of the value.
+ * Chooses how to respond to the read of a key, and writes the JSON if that is the form. This runs
+ * as part of the read, which the node paces. If responses were written in a later event-loop turn,
+ * each would hold a copy of its value while it waited.
  */
 function formOf(c: ApiContext, found: FoundKey): Form {
   const { record } = found;
@@ -191,7 +209,7 @@ function formOf(c: ApiContext, found: FoundKey): Form {
   return isDocument ? "document" : keyResponse(found);
 }
 
-/** Responds with a page of a range as JSON, or with the whole range as lines. */
+/** Responds with one page of a range as JSON, or with the whole range as newline-delimited JSON. */
 export const rangeHandler: RouteHandler = async (c, route) => {
   if (!acceptsType(c, LINES)) return await operationHandler(c, route);
   const { service, caller } = c.get("raftkv");
@@ -209,7 +227,10 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   return replyInPieces(c, piecesOfText(ndjsonOf(view)), { call, revision, served, type: LINES });
 };
 
-/** A shorter value takes less time as a part of one string with the head of its response. */
+/**
+ * A JSON value up to this size is sent in one string with the response headers, which is faster
+ * than sending it as bytes.
+ */
 const SHORT_BYTES_MAX = 2_048;
 const JSON_TYPE = "application/json";
 const LINES = "application/x-ndjson";

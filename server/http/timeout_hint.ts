@@ -1,5 +1,6 @@
-// A plain number is milliseconds in `?timeout=`, but seconds on the command line. The code that fails a
-// request has only the parsed time, so the hint at that mistake is added here.
+// Adds a hint about units to timeout errors. A plain number means milliseconds in `?timeout=`, but
+// seconds on the command line. The code that fails a request has only the parsed time, so the hint
+// is added here.
 
 import { ApiError, type FailureCode } from "@raftkv/core/api";
 import type { ClusterContext } from "./context.ts";
@@ -12,7 +13,10 @@ const TIMED_OUT: readonly FailureCode[] = [
   "revision_not_reached",
 ];
 
-/** Returns the failure, which names the unit if the request has exceeded a timeout without one. */
+/**
+ * Adds a hint about units to a timeout failure if the request's `?timeout=` has no unit. Returns
+ * any other failure unchanged.
+ */
 export function withTimeoutHint(c: ClusterContext, failure: ApiError): ApiError {
   const { code, message, outcome } = failure;
   if (!TIMED_OUT.includes(code)) return failure;

@@ -18,7 +18,10 @@ import { requestFields } from "./request_fields.ts";
 import { acceptsType, replyBytes } from "./response.ts";
 import { bookmarkJson, endJson, eventsMessage, type Watch } from "../operations/watch_message.ts";
 
-/** Starts a watch: server-sent events, which browsers resume by themselves, or lines. */
+/**
+ * Starts a watch. It streams server-sent events, which browsers resume automatically, or
+ * newline-delimited JSON.
+ */
 export const watchHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const asked = watchSchema.parse(await requestFields(c, route));
@@ -38,7 +41,7 @@ export const watchHandler: RouteHandler = async (c, route) => {
   return replyBytes(c, stream, { type, isEndless: true });
 };
 
-/** The revision after the last event that the client has; null if it has none. */
+/** Returns the revision after the one in a `Last-Event-ID` header; null if there is no such header. */
 function revisionAfterLast(last: string | undefined): number | null {
   if (last === undefined) return null;
   const revision = /^\d{1,16}$/.test(last) ? Number(last) + 1 : NaN;
@@ -47,8 +50,9 @@ function revisionAfterLast(last: string | undefined): number | null {
 }
 
 /**
- * The stream of a watch, until its client leaves or the node stops. A node without a leader ends it, too:
- * such a node misses revisions without knowing it, and another one may serve the client.
+ * Returns the response stream of a watch. It lasts until the client disconnects or the node stops.
+ * It also ends if the node has no leader: such a node misses revisions without knowing it, and
+ * another node may be able to serve the client.
  */
 function watchStream(
   service: StoreService,
@@ -94,7 +98,10 @@ function watchStream(
   }, { highWaterMark: 0 });
 }
 
-/** Encodes a server-sent event. A browser resumes after its id, so the last message has none. */
+/**
+ * Encodes a server-sent event, with `revision` as its id. A browser resumes after the last id, so
+ * the message that ends a watch has none.
+ */
 function encodeEvent(
   json: string,
   { type, revision }: { readonly type: string; readonly revision?: number },

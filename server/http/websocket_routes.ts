@@ -27,7 +27,8 @@ export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins)
       );
     }
     const { socket, response } = upgrade(raw);
-    // Not before: middleware may still replace the response, and the socket then has no event at all.
+    // Wait for `open`: middleware may still replace the response, and the socket then fires no
+    // event at all.
     socket.onopen = () => {
       if (service.isStopping) socket.close(1012, "The node is shutting down");
       else sockets.accept(clientSocketOf(socket), caller);
@@ -37,8 +38,8 @@ export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins)
 }
 
 /**
- * Whether a request is not the one that `Deno.serve` made, whose headers are immutable. Deno would upgrade
- * a copy without an error, and leave its client waiting.
+ * Whether a request is a copy of the one that `Deno.serve` made. Only the original has immutable
+ * headers. Deno would upgrade a copy without an error, and leave the client waiting.
  */
 function isCopy({ headers }: Request): boolean {
   try {
@@ -58,7 +59,7 @@ function upgrade(request: Request): Deno.WebSocketUpgrade {
   }
 }
 
-/** Wraps an open WebSocket. */
+/** Adapts an open standard `WebSocket` to the `ClientSocket` interface. */
 function clientSocketOf(socket: WebSocket): ClientSocket {
   return {
     get bufferedBytes() {
@@ -74,7 +75,8 @@ function clientSocketOf(socket: WebSocket): ClientSocket {
     },
     close: (code, reason) => socket.close(code, reason),
     terminate: () => socket.close(),
-    // A standard socket cannot stop reading. The connection refuses what exceeds its limits.
+    // A standard `WebSocket` cannot pause reading. The connection instead refuses requests beyond
+    // its limits.
     pause: () => {},
     resume: () => {},
   };

@@ -4,7 +4,6 @@ import type { AuthorJson, RoleJson, TokenJson } from "@raftkv/core/api";
 import { type Author, type AuthRole, type AuthToken, commonNameOf } from "@raftkv/core/kv";
 import { keyText } from "./kv_json.ts";
 
-/** Returns the JSON of a role. */
 export function roleJson({ name, read, write, rights }: AuthRole): RoleJson {
   return { name, read: read.map(keyText), write: write.map(keyText), rights };
 }
@@ -16,7 +15,10 @@ export function tokenJson({ name, hash, roles, expiresMs }: AuthToken): TokenJso
   return { name, roles, expires, ...commonName === null ? {} : { commonName } };
 }
 
-/** Returns the JSON of an author. */
+/**
+ * Returns the JSON for the author of a change: its time, and the token, address and request id of
+ * the caller.
+ */
 export function authorJson({ timeMs, token, address, requestId }: Author): AuthorJson {
   return { time: new Date(timeMs).toISOString(), token, address, requestId };
 }

@@ -1,15 +1,21 @@
-// Texts that are written in several turns of the event loop if they are long: JSON escapes of 1 MiB
-// alone take 6 ms.
+// Builds long strings over several turns of the event loop, so that they do not block it: escaping
+// 1 MiB for JSON alone takes 6 ms.
 
 import { STEP_WORK, type Steps } from "../steps.ts";
 
-/** The steps that write a text. */
+/**
+ * A generator that builds a string in steps. It yields the work done in each step, and returns the
+ * string.
+ */
 export type TextSteps = Steps<string>;
 
-/** A text, or the generator that writes the rest of it. */
+/** A finished string, or a generator that is still building it. */
 export type ChunkedText = string | TextSteps;
 
-/** Starts to write a text. A short one is complete at once. */
+/**
+ * Runs the first step of building a string. Returns the string if that finished it, and else the
+ * generator.
+ */
 export function startText(slices: TextSteps): ChunkedText {
   const first = slices.next();
   return first.done === true ? first.value : slices;
@@ -17,7 +23,7 @@ export function startText(slices: TextSteps): ChunkedText {
 
 type Ends = readonly [before: string, after: string];
 
-/** Returns a text between two others. */
+/** Puts a prefix and a suffix around a string that may still be under construction. */
 export function enclosed(text: ChunkedText, ends: Ends): ChunkedText {
   return typeof text === "string" ? ends[0] + text + ends[1] : enclosedChunks(text, ends);
 }
@@ -45,5 +51,5 @@ export function* joined<Item>(
   return text;
 }
 
-/** The number of characters after which a slice ends. */
+/** The number of characters after which `joined` yields, so that other work can run. */
 const SLICE_UNITS = 262_144;

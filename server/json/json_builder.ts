@@ -1,83 +1,79 @@
-// Builds the fields of a request from JSON tokens. Values for the store stay text, and so do
-// numbers that a double cannot hold. Only a few parts of a request are outside of values, and the
-// builder creates no more of them than a valid request has.
+// Builds the fields of a request from JSON tokens. Arrays and objects that are values for the store
+// are kept as text, and so are numbers that a double cannot hold. A valid request has few members
+// and elements outside of such values, and the builder limits how many it creates.
 
 import { ApiError } from "@raftkv/core/api";
 import { ExactNumber, RawJson } from "./raw_json.ts";
 import type { JsonSink } from "./json_reader.ts";
 
 /**
- * Most members and elements of one request outside of values: about twice as many as the largest
- * valid transaction has.
+ * The maximum number of object members and array elements in one request, not counting those inside
+ * stored values. It is about twice what the largest valid transaction has.
  */
 export const REQUEST_PARTS_MAX = 4_096;
 
-/** The name of members that hold a value for the store. */
+/** A JSON member with this name holds a value for the store. */
 const VALUE = "value";
 
-/** An array or object that is not complete. */
+/** An array or object whose closing bracket has not been read yet. */
 interface Unfinished {
   readonly container: unknown[] | Record<string, unknown>;
-  /** The name of the next member, if it is an object. */
+  /** If the container is an object: the name of the member whose value comes next. */
   name: string;
 }
 
-/** Builds values from tokens. */
+/** Builds JavaScript values from the tokens that a `JsonReader` reports. */
 export class JsonBuilder implements JsonSink {
   /** The result, complete after the last token. */
   result: unknown;
-  /** Objects that lack members because the request has too many. */
+  /** The requests from which members were dropped because they exceed `REQUEST_PARTS_MAX`. */
   truncated: Set<unknown> | undefined;
   readonly #text: string;
   readonly #unfinished: Unfinished[] = [];
   #partsLeft = REQUEST_PARTS_MAX;
-  /** Whether the last array or object that began is within the limit. */
+  /** Whether the array or object that began last is within `REQUEST_PARTS_MAX`, and so is kept. */
   #isKept = true;
-  /** The start of a string that came in parts, and the parts so far. */
+  /** Where a string that arrives in several parts begins in the text, and its decoded parts so far. */
   #stringStart = NONE;
   #parts = "";
 
-  /** Creates a builder for the tokens of a text. */
   constructor(text: string) {
     this.#text = text;
   }
 
-  /** Whether the array or object that begins is a value for the store. */
+  /** Whether the array or object that begins here is a value for the store, which is kept as text. */
   wantsText(): boolean {
     this.#isKept = this.#isWithinLimit();
     return this.#isKept && this.#isValue;
   }
 
-  /** Such an array or object. */
+  /** Receives an array or object that `wantsText` has asked for as text. */
   onText(json: RawJson): void {
     this.#put(json);
   }
 
-  /** Any other array or object begins. */
+  /** Begins an array or object that is not kept as text. */
   onOpen(isList: boolean): void {
     const container = isList ? [] : {};
     if (this.#isKept) this.#put(container);
     this.#unfinished.push({ container, name: "" });
   }
 
-  /** The innermost array or object ends. */
   onClose(): void {
     this.#unfinished.pop();
   }
 
-  /** A part of a string or name. */
+  /** Receives a part of a string or member name that continues. */
   onPart(start: number, end: number): void {
     if (this.#stringStart === NONE) this.#stringStart = start;
     this.#parts += this.#decode(start, end);
   }
 
-  /** The name of a member. */
   onName(start: number, end: number): void {
     const top = this.#unfinished.at(-1);
     if (top !== undefined) top.name = this.#stringTo(start, end);
   }
 
-  /** A string. */
   onString(start: number, end: number): void {
     const from = this.#stringStart === NONE ? start : this.#stringStart;
     const text = this.#stringTo(start, end);
@@ -88,7 +84,6 @@ export class JsonBuilder implements JsonSink {
     this.#put(isExact ? text : new RawJson(this.#text.slice(from - 1, end + 1), 0));
   }
 
-  /** A number. */
   onNumber(start: number, end: number): void {
     if (!this.#isWithinLimit()) return;
     const source = this.#text.slice(start, end);
@@ -99,7 +94,6 @@ export class JsonBuilder implements JsonSink {
     this.#put(isExact ? number : new ExactNumber(source));
   }
 
-  /** A literal. */
   onLiteral(value: boolean | null): void {
     if (this.#isWithinLimit()) this.#put(value);
   }
@@ -110,7 +104,7 @@ export class JsonBuilder implements JsonSink {
     return top !== undefined && top.name === VALUE;
   }
 
-  /** Returns the string or name whose last part ends at `end`. */
+  /** Decodes the last part of a string or member name, and returns it joined with the earlier parts. */
   #stringTo(start: number, end: number): string {
     const last = this.#decode(start, end);
     const whole = this.#parts === "" ? last : this.#parts + last;
@@ -125,9 +119,10 @@ export class JsonBuilder implements JsonSink {
   }
 
   /**
-   * Counts one more member or element, and returns whether to build it.
+   * Counts one more member or element, and returns whether it is within `REQUEST_PARTS_MAX` and so
+   * is built.
    *
-   * @throws {ApiError} `invalid_body` if the outermost array has more elements than that
+   * @throws {ApiError} `invalid_body` if the outermost array has more than `REQUEST_PARTS_MAX` elements
    */
   #isWithinLimit(): boolean {
     const outermost = this.#unfinished.at(0);
@@ -138,7 +133,7 @@ export class JsonBuilder implements JsonSink {
         const message = `The body is a list of more than ${REQUEST_PARTS_MAX} elements.`;
         throw new ApiError("invalid_body", message);
       }
-      // Each of its elements is a request of its own.
+      // Each element of an outermost array is a separate request, with its own limit.
       this.#partsLeft = REQUEST_PARTS_MAX;
       return true;
     }
@@ -160,11 +155,11 @@ export class JsonBuilder implements JsonSink {
     }
     const { container, name } = top;
     if (Array.isArray(container)) container.push(value);
-    // This name would otherwise set the prototype.
+    // Assigning to `__proto__` would set the prototype.
     else if (name !== "__proto__") container[name] = value;
     else Object.defineProperty(container, name, { value, enumerable: true, configurable: true });
   }
 }
 
-/** The start of no string. */
+/** The value of `#stringStart` while no string is in progress. */
 const NONE = -1;

@@ -3,7 +3,10 @@
 // A state is the offset of its row, so `TRANSITIONS[state + byte]` is the next one. The states of
 // values exist twice, for elements and for members. Only brackets therefore need a stack.
 
-/** The entries of the table that are no states. They are smaller than {@linkcode FIRST_STATE}. */
+/**
+ * The entries of the transition table that are actions instead of states. They are smaller than
+ * {@linkcode FIRST_STATE}.
+ */
 export const ACTION = {
   refuse: 0,
   skipSpace: 1,
@@ -15,10 +18,13 @@ export const ACTION = {
 
 const ROW_LENGTH = 256;
 
-/** The smallest state. */
+/** The smallest number that is a state. Smaller entries of the transition table are actions. */
 export const FIRST_STATE: number = ROW_LENGTH;
 
-/** The part of the text that a state reads. An `escape`, and a number or literal (`word`), must go on. */
+/**
+ * Where in the JSON text a state is: between tokens, in a string, in an escape, or in an incomplete
+ * number or literal (`word`).
+ */
 export type StateKind = "between" | "string" | "escape" | "word";
 
 const STATES_MAX = 72;
@@ -28,7 +34,6 @@ export const TRANSITIONS: Uint16Array = new Uint16Array(STATES_MAX * ROW_LENGTH)
 
 const kinds: StateKind[] = ["between"];
 
-/** Returns the kind of a state. */
 export function kindOf(state: number): StateKind {
   return kinds[state / ROW_LENGTH]!;
 }
@@ -36,14 +41,17 @@ export function kindOf(state: number): StateKind {
 const SPACE = " \t\n\r";
 const DIGITS = "0123456789";
 
-/** Adds a state that has the transitions of another, or none. */
+/**
+ * Adds a state to the table. It starts with a copy of the transitions of the state `like`, or with
+ * none.
+ */
 function newState(kind: StateKind, like = 0): number {
   const state = (kinds.push(kind) - 1) * ROW_LENGTH;
   TRANSITIONS.set(TRANSITIONS.subarray(like, like + ROW_LENGTH), state);
   return state;
 }
 
-/** Sets the transition of a state for some characters, and returns that state. */
+/** Makes each of the characters lead from `state` to `next`. Returns `state`. */
 function on(state: number, characters: string, next: number): number {
   for (const character of characters) TRANSITIONS[state + character.charCodeAt(0)] = next;
   return state;
@@ -53,7 +61,10 @@ function betweenTokens(): number {
   return on(newState("between"), SPACE, ACTION.skipSpace);
 }
 
-/** Returns the state from which one character of each set leads to `after`. */
+/**
+ * Adds a chain of states that reads one character of each set in turn, and then leads to `after`.
+ * Returns its first state.
+ */
 function sequence(kind: StateKind, sets: readonly string[], after: number): number {
   return sets.reduceRight((next, characters) => on(newState(kind), characters, next), after);
 }
@@ -69,7 +80,10 @@ function addString(before: number, after: number): void {
   on(escape, "u", sequence("escape", Array(4).fill(`${DIGITS}abcdefABCDEF`), inside));
 }
 
-/** A number has no mark at its end. So each state in which it may end has the transitions of `after`. */
+/**
+ * Adds the states that read a number. A number has no terminator, so each state in which it may end
+ * also has the transitions of `after`.
+ */
 function addNumber(before: number, after: number): void {
   const moreDigits = () => {
     const state = newState("between", after);
@@ -101,11 +115,11 @@ function addValue(before: number, after: number): void {
   }
 }
 
-/** The states at which a bracket enters an array or object. */
+/** The parser states that brackets lead to inside an array or object. */
 export interface Container {
-  /** The state after its own opening bracket. */
+  /** The state right after the opening bracket of the array or object. */
   readonly first: number;
-  /** The state after one of its values. */
+  /** The state after one of its elements or member values. */
   readonly afterValue: number;
 }
 

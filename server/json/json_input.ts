@@ -1,31 +1,30 @@
-// Parses JSON in slices, so that the largest body delays other requests by no more than one slice
-// takes.
+// Parses JSON incrementally, in slices of limited size, so that even the largest body delays other
+// requests by no more than the time of one slice.
 
 import { ApiError, type FailureCode } from "@raftkv/core/api";
 import { JsonBuilder, REQUEST_PARTS_MAX } from "./json_builder.ts";
 import { JsonReader } from "./json_reader.ts";
 
-/** The characters of a slice: two milliseconds at most. */
+/** The number of characters that are parsed in one slice, which takes two milliseconds at most. */
 export const SLICE_UNITS = 131_072;
 
-/** The fields of an object. */
+/** The members of a parsed JSON object. */
 export type JsonFields = Record<string, unknown>;
 
-/** A text that is being parsed. */
+/** A JSON text that is parsed incrementally, one slice per call of `readSlice`. */
 export class JsonInput {
   readonly #builder: JsonBuilder;
   readonly #reader: JsonReader;
 
-  /** Creates the parser of a text. */
   constructor(text: string) {
     this.#builder = new JsonBuilder(text);
     this.#reader = new JsonReader(text, this.#builder);
   }
 
   /**
-   * Parses one slice.
+   * Parses the next `SLICE_UNITS` characters.
    *
-   * @returns Whether it was the last.
+   * @returns Whether the end of the text was reached.
    * @throws {ApiError} `invalid_json`, or `invalid_body` if it nests too deep
    */
   readSlice(): boolean {
@@ -38,11 +37,11 @@ export class JsonInput {
   }
 
   /**
-   * Checks that a request is complete: the parser skips members beyond the limit.
+   * Throws if the parser has dropped members of a request because it exceeds `REQUEST_PARTS_MAX`.
    *
-   * @param request The result, or one of its elements.
-   * @param failures How what is asked for can fail.
-   * @throws {ApiError} `too_many_operations` if that is one of them, else `invalid_body`
+   * @param request The parsed result, or one of its elements.
+   * @param failures The failure codes that the requested operation can have.
+   * @throws {ApiError} `too_many_operations` if `failures` includes it, else `invalid_body`
    */
   checkComplete(request: unknown, failures: readonly FailureCode[]): void {
     if (!this.#builder.truncated?.has(request)) return;
@@ -53,9 +52,9 @@ export class JsonInput {
 }
 
 /**
- * Returns the fields of an object.
+ * Returns a parsed JSON value as an object of fields.
  *
- * @throws {ApiError} `invalid_body` if it is none
+ * @throws {ApiError} `invalid_body` if the value is not an object
  */
 export function fieldsOf(value: unknown): JsonFields {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) {

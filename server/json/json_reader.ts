@@ -6,26 +6,27 @@ import { JsonValidator } from "./json_validator.ts";
 import type { RawJson } from "./raw_json.ts";
 import { insideEnd, NO_NUMBER, numberEnd, spaceEnd } from "./tokenizer.ts";
 
-/** Most levels of arrays and objects in a body. */
+/** The maximum nesting depth of arrays and objects in a body. */
 export const BODY_DEPTH_MAX = 200;
 
 /** Receives tokens in order, by their positions in the text. */
 export interface JsonSink {
-  /** Whether the array or object that begins is wanted as text, in place of its tokens. */
+  /** Whether the sink wants the array or object that begins here as one text instead of as tokens. */
   wantsText?(): boolean;
-  /** Such an array or object. */
+  /** Receives an array or object that `wantsText` has asked for as text. */
   onText?(json: RawJson): void;
   /** An array or object begins. */
   onOpen(isList: boolean, start: number): void;
   /** The innermost array or object ends before `end`. */
   onClose(end: number): void;
-  /** A part of a string or name that continues. No escape is split. */
+  /**
+   * Receives a part of a string or member name that continues in the next slice. No escape is split.
+   */
   onPart(start: number, end: number): void;
-  /** The name of the next member, or the rest of it, without quotes. */
+  /** Receives the name of the next member, or its last part, without quotes. */
   onName(start: number, end: number): void;
-  /** A string, or the rest of it, without quotes. */
+  /** Receives a string, or its last part, without quotes. */
   onString(start: number, end: number): void;
-  /** A number. */
   onNumber(start: number, end: number): void;
   /** `true`, `false` or `null`. */
   onLiteral(value: boolean | null): void;
@@ -43,20 +44,19 @@ type Expected =
   | "restOfString"
   | "restOfName";
 
-/** Reads one text. */
+/** Tokenizes one JSON text incrementally, and passes the tokens to a `JsonSink`. */
 export class JsonReader {
   readonly #text: string;
   readonly #sink: JsonSink;
-  /** Whether each open array or object is an array. */
+  /** The stack of open containers: true for an array, and false for an object. */
   readonly #open: boolean[] = [];
   #at = 0;
-  /** The end of this slice. */
+  /** The position in the text at which the current call of `read` stops. */
   #until = 0;
   #expected: Expected = "value";
   /** Reads the array or object that the sink wants as text; null outside of one. */
   #validator: JsonValidator | null = null;
 
-  /** Creates a reader at the start of the text. */
   constructor(text: string, sink: JsonSink) {
     this.#text = text;
     this.#sink = sink;
@@ -221,7 +221,7 @@ export class JsonReader {
   }
 }
 
-/** The start of `'{"name": 1}'` after cmd or PowerShell 5 has passed it on. */
+/** Matches the start of `'{"name": 1}'` after cmd or PowerShell 5 has stripped its double quotes. */
 const UNQUOTED = /^'?\{ ?\w{1,64}:/;
 
 function tooDeep(): ApiError {

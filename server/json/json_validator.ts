@@ -4,31 +4,37 @@ import { ACTION, ARRAY, FIRST_STATE, kindOf, OBJECT, TRANSITIONS } from "./json_
 import { RawJson } from "./raw_json.ts";
 import { insideEnd } from "./tokenizer.ts";
 
-/** The result of a slice. */
+/** The result of validating one more part of the text. */
 export type ValidationResult = "complete" | "incomplete" | "invalid" | "too deep";
 
-/** The characters between two checks for a long string, which `insideEnd` passes faster than the table. */
+/**
+ * The maximum number of characters that go through the transition table in one run. After each run the
+ * validator checks whether it is inside a string, which `insideEnd` skips faster than the table.
+ */
 const RUN_UNITS = 2_048;
 const FIRST_RUN_UNITS = 32;
 
-/** The UTF-8 of a run. To read its characters from the string would take as long as all the rest. */
+/**
+ * Scratch buffer for the UTF-8 bytes of one run. Reading the characters from the string instead
+ * would take as long as all the rest of the validation.
+ */
 const runBytes = new Uint8Array(3 * RUN_UNITS);
 const encoder = new TextEncoder();
 
 /** Validates one array or object, in slices. */
 export class JsonValidator {
-  /** The next position to read. In an invalid text, it is the start of the fault. */
+  /** The next position to read. If the text is invalid, it is where the error begins. */
   at: number;
   readonly #text: string;
   readonly #start: number;
   readonly #depthMax: number;
-  /** The state after a value, for each open array or object. */
+  /** For each open array or object, the parser state that follows one of its values. */
   readonly #open: number[] = [];
   #state = ARRAY.first;
   #depth = 0;
   #isCompact = true;
 
-  /** Creates a validator at the opening bracket. */
+  /** Creates a validator for the array or object whose opening bracket is at `start`. */
   constructor(text: string, { start, depthMax }: { start: number; depthMax: number }) {
     this.#text = text;
     this.at = this.#start = start;
@@ -45,7 +51,7 @@ export class JsonValidator {
   read(position: number): ValidationResult {
     const text = this.#text;
     const until = Math.min(position, text.length);
-    // A text may have thousands of short values, so a run is not much longer than all before it.
+    // A text may have thousands of short values, so runs start short and grow with what has been read.
     while (this.at < until) {
       const units = Math.min(FIRST_RUN_UNITS + 2 * (this.at - this.#start), RUN_UNITS);
       const result = this.#run(Math.min(this.at + units, until));
@@ -57,7 +63,7 @@ export class JsonValidator {
 
   #run(until: number): ValidationResult {
     const { written } = encoder.encodeInto(this.#text.slice(this.at, until), runBytes);
-    // The loop would load and check an import at each use.
+    // Local copies, since the loop would otherwise load and check each import at every use.
     const { close, skipSpace, endNumber, refuse, openArray } = ACTION;
     const [table, firstState, open] = [TRANSITIONS, FIRST_STATE, this.#open];
     let state = this.#state;
@@ -88,7 +94,10 @@ export class JsonValidator {
     return "incomplete";
   }
 
-  /** Goes to the start of the escape, number or literal that a character has broken off. */
+  /**
+   * Reports invalid JSON at `at`. If that is inside an escape, number or literal, `this.at` is set
+   * to its start.
+   */
   #refuse(state: number, at: number): "invalid" {
     const kind = kindOf(state);
     this.at = kind === "escape" ? this.#text.lastIndexOf("\\", at - 1) : at;
@@ -97,7 +106,7 @@ export class JsonValidator {
   }
 }
 
-/** Returns the length of the string that the first bytes of some UTF-8 encode. */
+/** Returns how many UTF-16 code units the first `sizeBytes` bytes of some UTF-8 decode to. */
 function unitsIn(utf8: Uint8Array, sizeBytes: number): number {
   let units = 0;
   for (let at = 0; at < sizeBytes; at++) {
@@ -107,7 +116,10 @@ function unitsIn(utf8: Uint8Array, sizeBytes: number): number {
   return units;
 }
 
-/** Whether a character of a valid text is none of those that may precede a value. */
+/**
+ * Whether a character continues a number or literal when scanning backwards: it is not white space,
+ * `,`, `:` or `[`, which may precede a value.
+ */
 function isInWord(code: number): boolean {
   return code > SPACE && code !== COMMA && code !== COLON && code !== OPEN_BRACKET;
 }

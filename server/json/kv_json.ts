@@ -1,5 +1,5 @@
-// The JSON of keys. It is written as text: a stored JSON value is copied without being parsed,
-// which keeps all its digits and takes half of the time.
+// Writes the JSON of keys and their values. It builds text directly, so that a stored JSON value is
+// copied without being parsed. That keeps all its digits, and takes half the time.
 
 import { Buffer, isUtf8 } from "node:buffer";
 import { escapeBytes } from "@raftkv/core/codec";
@@ -7,20 +7,21 @@ import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
 import { STEP_WORK } from "../steps.ts";
 import { type ChunkedText, enclosed, joined, type TextSteps } from "./chunked_text.ts";
 
-/** A `GetAnswer`. */
+/** Returns the JSON response to the read of a key (`GetAnswer`). */
 export function getJson(record: KvRecord, revision: number): ChunkedText {
   return keyValueJson(record, `,"revision":${revision}`);
 }
 
-/** A `GetAnswer` in short parts. */
+/** Like `getJson`, but yields the JSON in short parts, for streaming. */
 export function getParts(record: KvRecord, revision: number): Iterable<string> {
   return keyValueParts(record, `,"revision":${revision}`);
 }
 
 /**
- * The bytes of a `GetAnswer` and a line feed, for a value that is JSON. The value is not decoded.
+ * Returns the JSON response to the read of a key (`GetAnswer`) and a line feed, as byte arrays. The
+ * value must be stored as JSON, and is passed on without decoding.
  *
- * @throws {TypeError} if it is damaged, so that it is no UTF-8
+ * @throws {TypeError} if the value is corrupt, so that it is not UTF-8
  */
 export function getDocumentParts(record: KvRecord, revision: number): Uint8Array[] {
   if (!isUtf8(record.value)) throw new TypeError("Cannot send a value: It is not UTF-8");
@@ -31,14 +32,14 @@ export function getDocumentParts(record: KvRecord, revision: number): Uint8Array
   ];
 }
 
-/** A page of a range, besides its records. */
+/** What the JSON of a page of a range needs besides the records. */
 export interface ListedPage {
   readonly cursor: string | null;
   readonly revision: number;
   readonly keysOnly?: boolean;
 }
 
-/** A `ListAnswer`. */
+/** Writes the JSON response for a page of a range (`ListAnswer`), in steps. */
 export function* listJson(
   records: readonly KvRecord[],
   page: ListedPage,
@@ -48,7 +49,10 @@ export function* listJson(
   return `{"items":[${items}${listEnd(page)}`;
 }
 
-/** A `ListAnswer` in short parts. An empty one follows each slice of its records. */
+/**
+ * Yields the JSON response for a page of a range (`ListAnswer`) in short parts. An empty string
+ * follows each batch of records, so that the sender can pause there.
+ */
 export function* listParts(
   slices: Iterable<readonly KvRecord[]>,
   page: ListedPage,
@@ -71,7 +75,10 @@ function listEnd({ cursor, revision }: ListedPage): string {
   return `],"cursor":${JSON.stringify(cursor)},"revision":${revision}}`;
 }
 
-/** A `KeyValueJson`, perhaps without its value. A long one comes in short parts. */
+/**
+ * Returns the JSON of a key (`KeyValueJson`), without its value if `keysOnly` is set. For a long
+ * value it returns a generator of short parts.
+ */
 export function itemParts(
   record: KvRecord,
   { keysOnly = false }: { readonly keysOnly?: boolean },
@@ -80,12 +87,12 @@ export function itemParts(
   return itemJson(record, { keysOnly }) as string;
 }
 
-/** A `KeyValueJson`, perhaps without its value. */
+/** Returns the JSON of a key (`KeyValueJson`), without its value if `keysOnly` is set. */
 export function itemJson(record: KvRecord, options: { readonly keysOnly: boolean }): ChunkedText {
   return options.keysOnly ? keyItemJson(record) : keyValueJson(record, "");
 }
 
-/** A `KeyValueJson` without its value. */
+/** Returns the JSON of a key (`KeyValueJson`) without its value. */
 export function keyItemJson(record: KvRecord): string {
   return `{"key":${keyJson(record.key)},${historyFields(record)}}`;
 }
@@ -108,7 +115,10 @@ function historyFields({ createRevision, modRevision, version, lease }: KvRecord
     leaseField(lease);
 }
 
-/** The field `lease` after a comma. It is a string, since ids may have 53 bits. */
+/**
+ * Returns the JSON member `lease` with a leading comma; empty without a lease. The id is written as
+ * a string, since it may have 53 bits.
+ */
 export function leaseField(lease: number | undefined): string {
   return lease === undefined ? "" : `,"lease":"${lease}"`;
 }
@@ -125,7 +135,10 @@ function valueFields({ value, encoding }: KvRecord): ChunkedText {
   }
 }
 
-/** Escapes a long string in pieces, since that takes ten times as long as copying it. */
+/**
+ * Writes the JSON member `value` of a long string in steps, since escaping takes ten times as long
+ * as copying.
+ */
 function* longTextField(value: Uint8Array): TextSteps {
   let json = "";
   for (const part of valueParts({ value, encoding: "text" })) {
@@ -149,15 +162,21 @@ function* valueParts({ value, encoding }: Pick<KvRecord, "value" | "encoding">):
 }
 
 const LONG_TEXT_BYTES = 131_072;
-/** A multiple of three, so that base64 needs no padding. Escapes can make a part six times as long. */
+/**
+ * How many bytes of a value go into one part of its JSON. It is a multiple of three, so that base64
+ * needs no padding. Escapes can make a part six times as long.
+ */
 const PART_BYTES = 12_288;
 
-/** A key as JSON. */
+/** Returns a key as a quoted JSON string. */
 export function keyJson(key: Key): string {
   return JSON.stringify(keyText(key));
 }
 
-/** A key as text. Only etcd's clients write keys that are not UTF-8, and those keep every byte. */
+/**
+ * Converts a key to text. Only etcd's clients can write keys that are not UTF-8. Such a key is
+ * escaped, so that no byte is lost.
+ */
 export function keyText(key: Key): string {
   if (ASCII.test(key)) return key;
   const text = lenient.decode(keyToBytes(key));
@@ -165,7 +184,8 @@ export function keyText(key: Key): string {
 }
 
 function textOf(bytes: Uint8Array): string {
-  // The strict decoder takes twice as long, and only a replacement character can hide damage.
+  // The strict decoder takes twice as long. It is needed only if the text has a replacement
+  // character, which may stand for corrupt bytes.
   const text = lenient.decode(bytes);
   return text.includes("\ufffd") ? strict.decode(bytes) : text;
 }

@@ -1,26 +1,23 @@
-// Parts of a JSON body that stay text.
+// Wrappers for the parts of a JSON body that are kept as source text instead of being parsed.
 
-/** A number that a double cannot hold exactly. */
+/** A JSON number that is kept as text, because a double would not reproduce it exactly. */
 export class ExactNumber {
-  /** Its text. */
   readonly source: string;
 
-  /** Creates it from the text of a number. */
   constructor(source: string) {
     this.source = source;
   }
 }
 
-/** A value as text. */
+/** A valid JSON value that is kept as its source text. */
 export class RawJson {
   /** The text, perhaps with white space between its tokens. */
   readonly source: string;
-  /** The levels of arrays and objects in it; 0 for a scalar. */
+  /** The nesting depth of its arrays and objects; 0 for a scalar. */
   readonly depth: number;
-  /** Whether it is known to have no such white space. */
+  /** Whether `source` is known to have no white space between its tokens. */
   readonly isCompact: boolean;
 
-  /** Creates it from valid JSON. */
   constructor(source: string, depth: number, { isCompact = false } = {}) {
     this.source = source;
     this.depth = depth;

@@ -3,12 +3,13 @@
 import { ApiError } from "@raftkv/core/api";
 
 /**
- * Decodes UTF-8.
+ * Decodes the body of a request as UTF-8.
  *
- * @throws {ApiError} `invalid_json` if it is none
+ * @throws {ApiError} `invalid_json` if it is not valid UTF-8
  */
 export function textOfBody(bytes: Uint8Array): string {
-  // The strict decoder takes twice as long, and only a replacement character can hide a fault.
+  // The strict decoder takes twice as long. It is needed only if the text has a replacement
+  // character, which may stand for invalid bytes.
   const text = lenient.decode(bytes);
   if (!text.includes("\ufffd")) return text;
   try {

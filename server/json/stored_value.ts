@@ -10,25 +10,27 @@ import { ExactNumber, RawJson } from "./raw_json.ts";
 
 /** A value in the form in which the store keeps it. */
 export interface StoredValue {
-  /** Its bytes. */
   readonly value: Uint8Array;
   readonly encoding: ValueEncoding;
 }
 
 /** The reason why a value is refused. */
 export interface ValueFault {
-  /** The failure's code; if not given, that of the field's location. */
+  /**
+   * The failure code. If it is absent, the default code for the field's location in the request
+   * applies.
+   */
   readonly code?: FailureCode;
-  /** The end of a sentence that begins with the name of the field. */
+  /** The error text that follows the name of the field, such as "is missing". */
   readonly rule: string;
 }
 
 /**
- * Converts a value. A string is stored as its text, and bytes as they are. Other JSON is stored as the
- * client wrote it, without the white space between tokens: so a number that a double cannot hold keeps
- * all its digits.
+ * Converts a client's value into its stored form, or returns why it is refused. A string is stored
+ * as its text, and bytes as they are. Other JSON is stored as the client wrote it, without the
+ * white space between tokens, so a number that a double cannot hold keeps all its digits.
  *
- * @param given A value with exact numbers, or bytes; undefined if there is none.
+ * @param given The value as `JsonBuilder` has parsed it, or raw bytes; undefined if it is missing.
  */
 export function storedValueOf(
   given: unknown,
@@ -80,7 +82,7 @@ function storedJsonOf(value: unknown, depthMax: number): Uint8Array | null {
   return value.isCompact ? bytes : withoutSpace(bytes);
 }
 
-/** Removes the white space between tokens, within the same bytes. */
+/** Removes the white space between JSON tokens, in place. */
 function withoutSpace(json: Uint8Array): Uint8Array {
   let to = 0;
   let isString = false;
@@ -99,11 +101,14 @@ function isSpace(byte: number): boolean {
   return byte === SPACE || byte === LINE_FEED || byte === CARRIAGE_RETURN || byte === TAB;
 }
 
-/** Encodes the text of a value that is kept only until its command is. */
+/**
+ * Encodes a value as UTF-8, in memory for short-lived data: the bytes are needed only until their
+ * command has been encoded.
+ */
 export function utf8Of(text: string): Uint8Array {
   const room = values.reserve(text.length);
   if (encoder.encodeInto(text, room).read === text.length) return values.keep(room);
-  // It is not ASCII.
+  // The text is not ASCII, so it needs more than one byte per character.
   freeBytes(room);
   const bytes = values.keep(values.reserve(Buffer.byteLength(text)));
   encoder.encodeInto(text, bytes);

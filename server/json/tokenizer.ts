@@ -1,9 +1,9 @@
-// The ends of single JSON tokens (RFC 8259) in a text.
+// Functions that find where a single JSON token (RFC 8259) ends in a text.
 
 /** The result of {@linkcode numberEnd} if there is no number. */
 export const NO_NUMBER = -1;
 
-/** A part of the text. */
+/** A range of positions in the text, from `from` up to but not including `until`. */
 export interface Span {
   readonly from: number;
   readonly until: number;
@@ -20,8 +20,8 @@ export function spaceEnd(text: string, { from, until }: Span): number {
 }
 
 /**
- * Returns the first position in a string with a quote or an invalid character. It stops at `until`,
- * or after an escape that crosses `until`.
+ * Scans the inside of a JSON string, and returns the position of the closing quote or of the first
+ * invalid character. It stops at `until`, or after an escape that crosses `until`.
  */
 export function insideEnd(text: string, { from, until }: Span): number {
   let at = from;
@@ -34,7 +34,7 @@ export function insideEnd(text: string, { from, until }: Span): number {
       at += size;
       plain = 0;
     } else if (!(code >= SPACE) || code === QUOTE) {
-      // Also a control character, or the end of the text.
+      // The closing quote, a control character, or the end of the text (where `code` is NaN).
       return at;
     } else if (++plain < LONG_RUN) at++;
     else {
@@ -97,11 +97,14 @@ function isHexDigit(code: number): boolean {
   return isDigit(code) || (lower >= LOWER_A && lower <= LOWER_F);
 }
 
-/** Characters that stand for themselves. The pattern is faster than the loop, but takes time to start. */
+/**
+ * Matches a run of string characters that need no escape. It is faster than the loop but takes time
+ * to start, so it is used only after `LONG_RUN` such characters.
+ */
 const PLAIN_RUN = /[ !#-[\]-\uffff]*/y;
 const LONG_RUN = 16;
 
-/** Changes an ASCII capital letter into a small one. */
+/** The bit that turns an ASCII capital letter into lower case. */
 const LOWER_CASE = 0x20;
 const TAB = 0x09;
 const LINE_FEED = 0x0a;

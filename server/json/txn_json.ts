@@ -16,12 +16,12 @@ export function* deletedJson({ deleted, prevKvs }: DeleteResult, revision: numbe
   return `{"deleted":${deleted}${yield* prevKvsField(prevKvs)},"revision":${revision}}`;
 }
 
-/** The field `prevKvs` after a comma; empty if not requested. */
+/** Writes the JSON member `prevKvs` with a leading comma; empty if the client did not ask for it. */
 function* prevKvsField(prevKvs: readonly KvRecord[] | undefined): TextSteps {
   return prevKvs === undefined ? "" : `,"prevKvs":[${yield* joined(prevKvs, recordJson)}]`;
 }
 
-/** The field `prevKv` after a comma; empty if not requested. */
+/** Returns the JSON member `prevKv` with a leading comma; empty if the client did not ask for it. */
 export function prevKvField(prevKv: KvRecord | null | undefined): ChunkedText {
   return prevKv === undefined ? "" : enclosed(recordJson(prevKv), [',"prevKv":', ""]);
 }
@@ -65,7 +65,7 @@ function* nestedJson({ succeeded, results }: ResultOf<"commit">): TextSteps {
 type ResultOf<Kind> = Extract<OperationResult, { readonly kind: Kind }>;
 type DeleteResult = ResultOf<"delete">;
 
-/** The revisions and version of a written key. */
+/** Returns the JSON members `createRevision`, `modRevision` and `version` of a written key. */
 export function writtenFields(written: {
   readonly createRevision: number;
   readonly modRevision: number;
