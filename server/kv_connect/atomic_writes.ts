@@ -1,9 +1,10 @@
-// Applies each write once, although KV Connect has no request ids.
+// Applies each atomic write of Deno KV only once, although KV Connect has no request ids.
 //
-// Between this node and the leader, the node numbers a write and repeats it until it knows the result.
-// Between client and node nothing can be numbered, and Deno's client repeats a request until it has the
-// head of a response. A write that would do harm twice is therefore proposed only once the client has
-// that head: if the node dies then, the program gets an error and no second write.
+// Between this node and the leader, the node gives a write a sequence number in a session, and
+// retries it until it knows the result. Between client and node there is no such number, and Deno's
+// client retries a request until it has received the response headers. A write that would do harm
+// if it were applied twice is therefore proposed only once the client has those headers. If the
+// node dies after that, the program gets an error instead of a second write.
 
 import { ApiError } from "@raftkv/core/api";
 import {
@@ -27,23 +28,27 @@ import { versionstampOf } from "./entries.ts";
 import { SessionPool } from "./session_pool.ts";
 import { sleep } from "../host/clock.ts";
 
-/** The origin of a command, and its time limit. */
+/** Who sends a command, over which connection, and with what timeout. */
 type Sender = Pick<DatabaseCall, "caller" | "connection" | "timeoutMs">;
 
-/** The writes that came to one node. */
+/** Serves the atomic writes of Deno KV that reach one node. */
 export class AtomicWrites {
   readonly #node: DatabaseNode;
   readonly #sessions: SessionPool;
-  /** The bytes of large writes that may be proposed at a time. */
+  /** Limits the total size of the large writes that are being proposed at the same time. */
   readonly #largeWrites = new Semaphore(LARGE_WRITES_BYTES_MAX);
-  /** The revision of the last result. A follower gets results before it applies their entries. */
+  /**
+   * The highest revision that a write has returned. On a follower it may be ahead of the local
+   * state, since results arrive before their entries are applied.
+   */
   #revision = 0;
   #pending = 0;
   #isDraining = false;
 
   constructor(node: DatabaseNode) {
     this.#node = node;
-    // Unlike a write, a second attempt would not share the entry of the first, and lose its late result.
+    // The session is opened in a single attempt with the default timeout. Unlike a retried write, a
+    // second attempt would not share the log entry of the first, and so would lose its late result.
     const open = async () =>
       (await this.#propose<SessionOpened>({ kind: "open_session" }, BY_NODE))
         .session;
@@ -53,7 +58,8 @@ export class AtomicWrites {
   /**
    * Serves an `atomic_write`.
    *
-   * @param options `sendHead` ends the client's repetitions; undefined if they do no harm, or cannot be ended.
+   * @param options `sendHead` sends the response headers early, which stops the client from
+   *   retrying. It is undefined if retries do no harm, or if the headers cannot be sent early.
    * @throws {ApiError} whose `outcome` says whether the write may have been applied
    */
   async write(
@@ -76,23 +82,30 @@ export class AtomicWrites {
     }
   }
 
-  /** Serves a `dry_run`: throws the failure that a write would have now. A proxy asks before it sends a head. */
+  /**
+   * Serves a `dry_run`: throws the failure that the write would have now. A proxy calls it before
+   * it sends the response headers to its own client.
+   */
   async dryRun(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
     await this.#admit(call, command, mayBeRefused(command));
     await this.#checkQuota(call, command);
   }
 
-  /** Refuses further writes. Returns whether all earlier ones have ended. */
+  /** Refuses all further writes. Returns whether all earlier ones have finished. */
   drain(): boolean {
     this.#isDraining = true;
     return this.#pending === 0;
   }
 
-  /** Throws the failures that can be foreseen, while the response can still have their status. */
+  /**
+   * Throws the failures of a write that can be foreseen, while the response can still carry their
+   * HTTP status. With `isTried`, it also checks the mutations against the current state.
+   */
   async #admit(call: DatabaseCall, command: AtomicWriteCommand, isTried: boolean): Promise<void> {
     const { service, machine, outdatedFailure, isUpgrading } = this.#node;
     const { host: { clock }, guard, events } = service;
-    // Half of the time at most, so that the reason reaches a client whose own timer runs.
+    // Waits for half of the timeout at most, so that the error reaches the client before its own
+    // timer fires.
     const endMs = clock.nowMs() + Math.min(call.timeoutMs / 2, ATTEMPT_MS);
     if (isTried) await events.reached(this.#revision, { waitMsMax: ATTEMPT_MS });
     const faultOf = () => isTried ? machine.faultOf(command) : null;
@@ -142,7 +155,10 @@ export class AtomicWrites {
     }
   }
 
-  /** Foresees the leader's refusal of a write to a full store. A numbered write may be a repetition. */
+  /**
+   * Throws `quota_exceeded` early if the leader would refuse the write because the store is full. A
+   * write with an idempotency key is not checked, since it may be a retry.
+   */
   async #checkQuota(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
     const { service } = this.#node;
     if (
@@ -153,7 +169,10 @@ export class AtomicWrites {
     if (isFull) throw new ApiError("quota_exceeded");
   }
 
-  /** Proposes a write under one number until there is a result, or the time is over. */
+  /**
+   * Proposes a write, and retries it under the same session and sequence number until there is a
+   * result or the timeout expires.
+   */
   async #proposeOnce(
     sender: Sender,
     command: AtomicWriteCommand,
@@ -183,7 +202,8 @@ export class AtomicWrites {
           if (!mayRepeat || clock.nowMs() >= endMs) {
             throw new ApiError(code, message, isUnknown ? "unknown" : "not_applied");
           }
-          // Without a pause, the copy finds the entry still pending.
+          // A retry after a timeout needs no pause. Sent at once, it finds the first attempt's
+          // entry still pending.
           if (code !== "timeout") await sleep(clock, PAUSE_MS);
         }
       }
@@ -206,7 +226,10 @@ export class AtomicWrites {
     return (await execute(this.#node.service, call, caller)).result;
   }
 
-  /** Throws a failure, and a refusal of the store with its message. The log has only the code. */
+  /**
+   * Rethrows the failure of a write. If the store has refused a mutation, it adds a detailed
+   * message by checking the write again, since the applied result has only the code.
+   */
   async #explain(call: DatabaseCall, command: AtomicWriteCommand, thrown: unknown): Promise<never> {
     if (!(thrown instanceof ApiError) || !FAULTS.has(thrown.code)) throw thrown;
     const respond = () => this.#node.machine.faultOf(command);
@@ -230,7 +253,10 @@ function mayBeRefused({ mutations }: AtomicWriteCommand): boolean {
   return mutations.some((mutation) => "operand" in mutation || mutation.kind === "delete_prefix");
 }
 
-/** The refusals that sessions keep, so that they hold for all attempts. */
+/**
+ * The codes with which the store refuses a mutation. The session caches such a result, so a retry
+ * would get the same.
+ */
 const FAULTS: ReadonlySet<string> = new Set(["not_an_integer", "out_of_range", "range_too_large"]);
 const PASSING: ReadonlySet<string> = new Set([
   "no_leader",
@@ -238,13 +264,19 @@ const PASSING: ReadonlySet<string> = new Set([
   "timeout",
   "overloaded",
 ]);
-/** The time limit of one attempt. A leader that hangs has been replaced by then. */
+/** The timeout of one attempt to propose a write. A leader that hangs has been replaced by then. */
 const ATTEMPT_MS = 2_000;
 const PAUSE_MS = 10;
-/** Small writes wait in the log behind no more than this. */
+/**
+ * The maximum total size of the large writes in flight. It bounds what a small write waits behind
+ * in the log.
+ */
 const LARGE_WRITES_BYTES_MAX = 4_194_304;
 const SMALL_BYTES = 16_384;
-/** The share of its time for which a write waits for the window. A later start risks an unknown outcome. */
+/**
+ * The fraction of its timeout for which a large write may wait behind other large ones. A write
+ * that starts later risks an unknown outcome.
+ */
 const WAIT_SHARE = 2 / 3;
 const BY_NODE: Sender = {
   caller: { ...ANONYMOUS, credential: VOUCHED.visitor },

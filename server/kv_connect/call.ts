@@ -11,11 +11,14 @@ import type { Semaphore } from "../flow/mod.ts";
 export interface DatabaseNode {
   readonly service: StoreService;
   readonly machine: KvStateMachine;
-  /** Returns the failure of a write that some member has not said that it reads, or null. */
+  /**
+   * Returns the `members_outdated` failure if some member has not confirmed that it can read Deno
+   * KV's writes, and else null.
+   */
   readonly outdatedFailure: () => ApiError | null;
-  /** Whether the cluster is about to commit the version in which `expireIn` is a deadline. */
+  /** Whether the cluster is about to upgrade to the version that stores `expireIn` as a deadline. */
   readonly isUpgrading: () => boolean;
-  /** The permits for large responses that are being built. */
+  /** Limits how many large responses are built at the same time. */
   readonly largeReads: Semaphore;
   readonly onInternalError: (thrown: unknown) => void;
 }
@@ -25,15 +28,15 @@ export interface DatabaseCall {
   readonly node: DatabaseNode;
   readonly database: Database;
   readonly caller: Caller;
-  /** Stands for its connection, if it has one. */
+  /** Identifies the request's connection, if it has one. */
   readonly connection?: object | undefined;
   readonly timeoutMs: number;
-  /** Whether the client is `Deno.openKv`, which lacks Node's deserializer. */
+  /** Whether the client is `Deno.openKv`, which cannot read the serialized forms that only Node has. */
   readonly isDenoClient: boolean;
 }
 
 /**
- * Reads linearizably, if the caller may.
+ * Checks the caller's permissions, and then runs `respond` in a linearizable read.
  *
  * @throws {ApiError} if the caller lacks a permission, or the cluster a quorum
  */

@@ -1,4 +1,5 @@
-// A database of Deno KV as a folder of the store. `key_path.ts` in the core lists the forms of keys.
+// A Deno KV database is stored as the keys under one prefix (folder) of the store. `key_path.ts` in
+// the core describes how its keys are encoded.
 
 import { createHash } from "node:crypto";
 import { ApiError, isDatabaseName } from "@raftkv/core/api";
@@ -9,7 +10,7 @@ import { REQUEST_MAX } from "@raftkv/core/kv-connect";
 /** Translates between the keys of one database and those of the store. */
 export class Database {
   readonly name: string;
-  /** A UUID that all nodes of the cluster give it. */
+  /** The database's UUID. It is derived from the cluster id and the name, so all nodes agree on it. */
   readonly id: string;
   readonly #folder: string;
 
@@ -28,27 +29,34 @@ export class Database {
   }
 
   /**
-   * Returns the store's key for a key of the database.
+   * Returns the store's key for an encoded Deno KV key.
    *
-   * @throws {ApiError} if it is empty, too long or no tuple
+   * @throws {ApiError} if the key is empty, too long, or not a validly encoded tuple
    */
   keyOf(tuple: string): Key {
     if (tuple === "") throw new ApiError("invalid_key", "A key must have at least one part.");
     return this.#wholeKeyOf(tuple) as Key;
   }
 
-  /** Returns the prefix of all keys that continue a key with further parts. */
+  /** Returns the store prefix of all keys that extend a Deno KV key by further parts. */
   prefixOf(tuple: string): Key {
     return `${this.#wholeKeyOf(tuple)}/` as Key;
   }
 
-  /** Returns the store's range for one of the database. A bound is a key, and then 0x00 or 0xff at most. */
+  /**
+   * Translates a Deno KV key range into a range of the store. Each bound is an encoded key,
+   * optionally followed by one byte 0x00 or 0xff.
+   */
   rangeOf(start: string, end: string): KeyRange {
-    // No key lies between these two forms. Each keeps the range within the prefix that a role may have.
+    // A bound just after a key may end in "\0" or in "/", since no key lies between the two. The start
+    // uses "/" and the end "\0", which keeps the range within the prefix that a role may be limited to.
     return { start: this.#boundOf(start, "/"), end: this.#boundOf(end, "\0") };
   }
 
-  /** Returns the key of the database for a key in its folder, or null if that has another form. */
+  /**
+   * Returns the encoded Deno KV key for a store key in this database's folder; null if the store
+   * key does not encode one.
+   */
   tupleOf(key: Key): string | null {
     return tupleOfPath(key.slice(this.#folder.length));
   }
@@ -80,5 +88,8 @@ function noTuple(): ApiError {
   return new ApiError("invalid_key", "A key or cursor is not in the encoding of Deno KV.");
 }
 
-/** A cursor may follow a key of full length with a versionstamp. */
+/**
+ * The maximum size of a range bound. A list cursor may point just after a key of the maximum length
+ * that has a versionstamp appended.
+ */
 const BOUND_BYTES_MAX = REQUEST_MAX.readKeyBytes + 23;

@@ -15,7 +15,6 @@ export interface Databases {
   readonly databaseOf: (name: string) => Database;
 }
 
-/** Creates the databases of a node. */
 export function createDatabases(node: DatabaseNode): Databases {
   const { clusterId } = node.service;
   const cache = new Map<string, Database>();

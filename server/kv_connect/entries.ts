@@ -26,9 +26,10 @@ import { type Steps, workOfBytes } from "../steps.ts";
 import { v8OfJson, v8OfLargeJson } from "./v8_of_json.ts";
 
 /**
- * Returns the form in which the store keeps a value.
+ * Converts a KV Connect value into the form in which the store keeps it.
  *
- * @param options `isOpaque` keeps V8's format, which may be shorter than JSON.
+ * @param options `isOpaque` keeps V8's format instead of converting to text or JSON, which may be
+ *   longer.
  * @throws {ApiError} if the value is malformed or too large
  */
 export function* storedOf(
@@ -48,7 +49,10 @@ export function* storedOf(
   return stored;
 }
 
-/** Returns a record as the entry with this key, in a form that the client's runtime reads. */
+/**
+ * Converts a store record into a KV Connect entry for `key`, with the value in a format that the
+ * client's runtime can read.
+ */
 export function* entryOf(
   key: string,
   record: KvRecord,
@@ -84,7 +88,10 @@ export function revisionOf(versionstamp: string): number {
   return Math.min(revision, Number.MAX_SAFE_INTEGER - 1);
 }
 
-/** Returns a serialized value as text or JSON, if it comes back from that as it is. */
+/**
+ * Converts a V8-serialized value to text or JSON. Returns null if it would not convert back to the
+ * same value, or would be too large.
+ */
 function* readableOf(v8: Uint8Array): Steps<EncodedValue | null> {
   const readable = yield* readableOfV8(v8);
   if (readable === null || readable.text.length > LIMITS.valueBytesMax) return null;

@@ -14,7 +14,10 @@ import type { Databases } from "./databases.ts";
 import { READ_MS, translateRead, translateWrite, WRITE_MS } from "./requests.ts";
 import { beginRead } from "./snapshot_read.ts";
 
-/** A WebSocket carries base64. The node's own program passes bytes, whose size `DirectCalls` has checked. */
+/**
+ * The schema of an encoded KV Connect message: base64 over a WebSocket, or bytes from the program
+ * that embeds the node. `DirectCalls` has already checked the size of such bytes.
+ */
 const message: z.ZodType<Uint8Array> = z.custom<string | Uint8Array>(
   (given) => typeof given === "string" || given instanceof Uint8Array,
   rule("must be a string"),
@@ -34,10 +37,13 @@ const message: z.ZodType<Uint8Array> = z.custom<string | Uint8Array>(
 const READ = messageSchema("snapshotRead", { database: text, message, timeout });
 const WRITE = messageSchema("atomicWrite", { database: text, message, timeout, idempotencyKey });
 
-/** A large response needs a window, and only HTTP sends it in pieces. */
+/**
+ * The result of a read whose response is too large for a message. Such a response needs reserved
+ * memory and streaming, which only HTTP has.
+ */
 const LARGE: ServiceResponse = { json: '{"isLarge":true}' };
 
-/** Returns the two operations of a node. */
+/** Returns the message operations for Deno KV: `snapshotRead` and `atomicWrite`. */
 export function denoKvOperations(
   { node, writes, databaseOf }: Databases,
 ): readonly MessageOperation[] {
@@ -63,7 +69,8 @@ export function denoKvOperations(
     const database = databaseOf(request.database);
     return {
       kind: "node",
-      // The write's own calls check the permissions for its keys.
+      // Only a token is required here. The permissions for the keys are checked when the write is
+      // proposed.
       needs: { kind: "token" },
       async respond({ host }, caller) {
         const call = { node, database, caller, connection, timeoutMs, isDenoClient: false };

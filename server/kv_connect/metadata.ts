@@ -10,7 +10,7 @@ import type { DatabaseCall } from "./call.ts";
 export interface MetadataRequest {
   readonly body: Uint8Array;
   readonly token: string | undefined;
-  /** The only form that version 1 allows. */
+  /** The database's URL in absolute form, the only form that version 1 of KV Connect allows. */
   readonly absoluteUrl: string;
   readonly relativeUrl: string;
 }
@@ -29,7 +29,7 @@ export async function metadataOf(
   }
   const version = body.length === 0 ? 1 : newestVersionIn(textOfBody(body));
   await execute(node.service, { kind: "node", needs: { kind: "token" }, respond: () => {} }, caller)
-    // A token that the node cannot judge now is judged with its first request for data.
+    // If the node cannot check the token now, it is checked with the client's first request for data.
     .catch((thrown) =>
       thrown instanceof ApiError && thrown.retryable ? null : Promise.reject(thrown)
     );
@@ -56,5 +56,8 @@ function newestVersionIn(json: string): number {
 
 /** Bounds the work of `JSON.parse`. Clients send about 30 bytes. */
 const BODY_BYTES_MAX = 16_384;
-/** Long enough for a client whose clock is hours ahead, which would else ask without a pause. */
+/**
+ * How long the metadata is valid. It is long enough for a client whose clock is hours ahead, which
+ * would otherwise refresh the metadata continuously.
+ */
 const VALID_MS = 86_400_000;

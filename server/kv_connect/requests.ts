@@ -14,12 +14,15 @@ import type { Database } from "./database.ts";
 import { rangesOf, type WantedRange } from "./snapshot_read.ts";
 import { commandOf } from "./write_command.ts";
 
-/** The default time limit of a read, which a client repeats. */
+/** The default timeout of a read. It can be short, since a client retries a read. */
 export const READ_MS = 5_000;
-/** The default time limit of a write. An unknown outcome is a problem for the client's program. */
+/**
+ * The default timeout of a write. It is long, since an unknown outcome is a problem for the
+ * client's program.
+ */
 export const WRITE_MS = 30_000;
 
-/** Returns the ranges of a `SnapshotRead`. */
+/** Decodes a `SnapshotRead` message, and translates its ranges into ranges of the store. */
 export function* translateRead(
   database: Database,
   body: Uint8Array,
@@ -27,7 +30,7 @@ export function* translateRead(
   return yield* rangesOf({ database }, yield* parseMessage(SNAPSHOT_READ, body));
 }
 
-/** Returns an `AtomicWrite`, and its command. */
+/** Decodes an `AtomicWrite` message, and returns it together with the store command that it becomes. */
 export function* translateWrite(
   database: Database,
   body: Uint8Array,

@@ -1,4 +1,5 @@
-// The sessions in which a node numbers the writes of clients that have no request ids (thesis §6.3).
+// A pool of client sessions (thesis §6.3). The node uses them to give sequence numbers to the
+// writes of clients that have no request ids, so that its own retries are applied only once.
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
@@ -9,11 +10,14 @@ import type { Clock } from "../host/host.ts";
 interface Session {
   readonly use: SessionUse;
   lastSequence: number;
-  /** The sequences in use, oldest first. */
+  /** The sequence numbers in use, oldest first. */
   readonly pending: Set<number>;
 }
 
-/** Hands out sequences whose results the store keeps until they are released. */
+/**
+ * Hands out pairs of session and sequence number. The store keeps the result of each until it is
+ * released.
+ */
 export class SessionPool {
   readonly #open: () => Promise<number>;
   readonly #clock: Clock;
@@ -27,9 +31,11 @@ export class SessionPool {
   }
 
   /**
-   * Returns an unused sequence. Opens a session if no other has room, and throws if that fails.
+   * Returns an unused sequence number and its session. If no session has capacity for one, it opens
+   * a new session, and throws if that fails.
    *
-   * @param waitMsMax The longest wait for a session. One that opens later serves the next call.
+   * @param waitMsMax The longest wait for a new session. A session that opens later serves the next
+   *   call.
    */
   async acquire(waitMsMax?: number): Promise<SessionRef> {
     for (const [id, { use }] of this.#sessions) if (use.isStale) this.#sessions.delete(id);
@@ -62,7 +68,7 @@ export class SessionPool {
     this.#sessions.get(session)?.use.confirm();
   }
 
-  /** Takes back a sequence that will not be proposed again. */
+  /** Releases a sequence number whose write will not be proposed again. */
   release({ session, sequence }: SessionRef): void {
     this.#sessions.get(session)?.pending.delete(sequence);
   }

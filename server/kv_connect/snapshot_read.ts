@@ -18,7 +18,10 @@ import { entryOf, versionstampOf } from "./entries.ts";
 import { type Pieces, WINDOW_BYTES } from "../flow/mod.ts";
 import { runSteps, type Steps, workOfBytes } from "../steps.ts";
 
-/** A range of the store, which is also the permission to read it. */
+/**
+ * A range that a client wants to read, translated to store keys. It doubles as the `Permission`
+ * that the read needs.
+ */
 export interface WantedRange {
   readonly kind: "range";
   readonly mode: "read";
@@ -51,20 +54,26 @@ export function* rangesOf(
   return wanted;
 }
 
-/** A read whose response is still to be encoded, from a view of the store. */
+/**
+ * A read whose response is too large to encode at once. It is encoded later, from an immutable view
+ * of the store.
+ */
 export interface LargeRead {
   /** The approximate size of the response. */
   readonly sizeBytes: number;
-  /** The size of its largest value. */
+  /** The size of the largest value in the response. */
   readonly valueBytesMax: number;
-  /** Encodes the response. */
+  /** Encodes the whole response into one buffer. */
   whole(): Promise<Uint8Array>;
-  /** Measures the response, and returns its pieces. Each range begins with its size, so it is encoded twice. */
+  /**
+   * Returns the response as a stream of chunks. Each range is prefixed with its size, so the
+   * response is encoded twice: once to measure it, and once to send it.
+   */
   pieces(): Promise<Pieces>;
 }
 
 /**
- * Reads ranges. Returns the encoded response if it is small.
+ * Reads ranges linearizably. Returns the encoded response if it is small, and else a `LargeRead`.
  *
  * @throws {ApiError} if the values are too large, or the read fails
  */
@@ -75,7 +84,7 @@ export function snapshotRead(
   return read(call, { needs: wanted, respond: (store) => beginRead(call, { store, wanted }) });
 }
 
-/** Does the same in a store that the caller may read now. */
+/** Like `snapshotRead`, for a caller that has already passed the permission and consistency checks. */
 export function beginRead(
   call: DatabaseCall,
   ranges: { readonly store: KvReader; readonly wanted: readonly WantedRange[] },
@@ -83,13 +92,16 @@ export function beginRead(
   return new RangeReader(call, ranges).begin();
 }
 
-/** A record of the database, and its key there. */
+/** A store record, with its key in Deno KV's encoding. */
 interface Found {
   readonly key: string;
   readonly record: KvRecord;
 }
 
-/** Reads the ranges of one request page by page, from a view of the store if it must wait. */
+/**
+ * Reads the ranges of one request page by page. Before it pauses, it switches to an immutable view
+ * of the store, so that all pages are from one revision.
+ */
 class RangeReader implements LargeRead {
   sizeBytes = 0;
   valueBytesMax = 0;
@@ -97,7 +109,10 @@ class RangeReader implements LargeRead {
   readonly #wanted: readonly WantedRange[];
   #reader: KvReader;
   #view: KvReader | undefined;
-  /** The ends of leases as the first pass saw them. A later write may end a lease. */
+  /**
+   * The expiry time of each lease, as the first pass saw it. It is cached because a later write may
+   * end the lease.
+   */
   readonly #expiries = new Map<number, number | undefined>();
 
   constructor(
@@ -126,7 +141,10 @@ class RangeReader implements LargeRead {
     return runSteps(steps, { scheduler, largeReads, onPause: this.#takeView });
   }
 
-  /** Goes on with a view of the store. The view also keeps the bytes of the records that were read. */
+  /**
+   * Switches to an immutable view of the store. The view also keeps the bytes of the records that
+   * were already read valid.
+   */
   readonly #takeView = (): void => {
     this.#reader = this.#view ??= this.#reader.view();
   };
@@ -213,7 +231,10 @@ class RangeReader implements LargeRead {
     yield piece.finish();
   }
 
-  /** Encodes a range entry by entry. Messages in a row are read as one with the fields of all. */
+  /**
+   * Encodes a range entry by entry. This works because Protocol Buffers merges concatenated
+   * messages into one.
+   */
   *#partsOf(wanted: WantedRange): Generator<Uint8Array | number> {
     if (wanted.asked.countOnly === true) yield READ_RANGE_OUTPUT.encode(this.#countOf(wanted));
     for (const found of this.#find(wanted)) {
@@ -234,7 +255,7 @@ class RangeReader implements LargeRead {
     return expireAtMs === undefined ? entry : { ...entry, expireAtMs };
   }
 
-  /** Yields the records of a range, and the work of finding them. */
+  /** Yields the records of a range. In between it yields numbers: the work done, for the scheduler. */
   *#find({ range: { start, end }, asked }: WantedRange): Generator<Found | number> {
     const { database, node } = this.#call;
     const { limit = 0, reverse: descending = false, keysOnly = false, countOnly = false } = asked;
@@ -263,16 +284,16 @@ class RangeReader implements LargeRead {
         if (++count === limit) return;
       }
       if (next === null) return;
-      // Any number of keys in the folder may be none of the database.
+      // Read a full page next: any number of keys in the folder may not be valid Deno KV keys.
       request = { ...request, after: next, limit: PAGE_KEYS };
     }
   }
 }
 
 const SUCCESS = { readIsStronglyConsistent: true, status: STATUS.success };
-/** The tag of the field `ranges` of a response. */
+/** The Protocol Buffers tag of the response's field `ranges`. */
 const RANGE_TAG = 0x0a;
-/** The work for a record besides its key and value. */
+/** The overhead of a record besides its key and value, in estimates of size and work. */
 const RECORD_BYTES = 64;
 const PAGE_KEYS = 256;
 const PAGE_BYTES = 262_144;

@@ -9,7 +9,10 @@ import { STEP_WORK, type Steps } from "../steps.ts";
 /** An array, or an object as a map. */
 type Container = unknown[] | Map<string, unknown>;
 
-/** Serializes a value that `JSON.parse` has returned. `sizeBytes` is that of its JSON. */
+/**
+ * Serializes a value that `JSON.parse` has returned in V8's format. `sizeBytes` is the size of its
+ * JSON text.
+ */
 export function v8OfJson(value: unknown, sizeBytes: number): Uint8Array {
   const writer = new V8Writer(slab.reserve(2 * sizeBytes + 32));
   writeJsonValue(value, writer);
@@ -46,7 +49,7 @@ function isContainer(value: unknown): value is Container {
   return typeof value === "object" && value !== null;
 }
 
-/** Returns the value that `JSON.parse` would, with a map for each object. */
+/** Parses JSON in steps, like `JSON.parse`, but with a `Map` for each object. */
 function* parseTree(json: string): Steps<unknown> {
   const builder = new TreeBuilder(json);
   const reader = new JsonReader(json, builder);

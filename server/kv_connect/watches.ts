@@ -10,7 +10,7 @@ import { type DatabaseCall, read } from "./call.ts";
 import { entryOf } from "./entries.ts";
 
 /**
- * Serves a `watch`. Its first message has every write that was acknowledged before.
+ * Serves a `watch`. Its first message reflects every write that was acknowledged before the request.
  *
  * @throws {ApiError} if it is malformed, or its first read fails
  */
@@ -38,7 +38,7 @@ export async function openWatch(
       const isIdle = !isFirst && (await session.next(PING_MS)).kind === "idle";
       isFirst = false;
       if (session.isClosed) return;
-      // A node without a leader may miss writes, so its clients must go.
+      // A node without a leader may miss writes, so it ends the watch, and the client must reconnect.
       const isCutOff = isIdle && service.servingLeaderId === null;
       if (session.isEnded || isCutOff || guard.check(caller, keys) !== null) {
         close();
@@ -67,7 +67,10 @@ export async function openWatch(
   }, { highWaterMark: 0 });
 }
 
-/** Returns the parts of a message. Messages in a row are read as one with the fields of all. */
+/**
+ * Returns the parts of one length-prefixed watch message. Protocol Buffers merges the concatenated
+ * `states` into one message.
+ */
 function frameOf(states: readonly Uint8Array[]): Uint8Array[] {
   const sizeBytes = states.reduce((sum, { length }) => sum + length, SUCCESS.length);
   const length = Buffer.alloc(4);
@@ -78,17 +81,22 @@ function frameOf(states: readonly Uint8Array[]): Uint8Array[] {
 
 function* stateOf(key: Key, tuple: string, call: DatabaseCall): Steps<Uint8Array> {
   const record = call.node.machine.get(key);
-  // Deno's client takes a key that is not marked as changed for a deleted one.
+  // Every key is marked as changed, since Deno's client treats an unmarked key as deleted.
   const entry = record === undefined ? {} : { entryIfChanged: yield* entryOf(tuple, record, call) };
   return WATCH_OUTPUT.encode({ keys: [{ changed: true, ...entry }] });
 }
 
-/** A watch needs to know only that a key has changed. */
+/**
+ * A watch format that builds no messages: a KV Connect watch only needs to know that a key has changed.
+ */
 const NO_EVENTS: WatchFormat<void> = { nameOf: () => "none", isBatched: false, *build() {} };
 const ANY_CHANGE = { kinds: ["put", "delete"], previous: "none", isCurrent: false } as const;
 const SUCCESS = WATCH_OUTPUT.encode({ status: STATUS.success });
-/** A larger frame is sent in its shared parts. */
+/**
+ * A frame up to this size is copied into one buffer. A larger one is sent in parts, which watches
+ * share.
+ */
 const COPIED_BYTES_MAX = 8_192;
-/** A frame of length 0. */
+/** The keep-alive of a watch: a frame of length 0. */
 const PING = new Uint8Array(4);
 const PING_MS = 5_000;

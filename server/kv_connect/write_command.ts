@@ -23,7 +23,8 @@ import { revisionOf, storedOf, versionstampOf } from "./entries.ts";
 import { type Steps, workOfBytes } from "../steps.ts";
 
 /**
- * Returns the command of a write. Every node returns the same, so that a client may repeat it at any.
+ * Translates an atomic write into a store command. Every node produces the same command, so a
+ * client may retry the write at any node.
  *
  * @throws {ApiError} if the write is malformed or too large
  */
@@ -41,7 +42,8 @@ export function* commandOf(
   }
   const roomBytes = CONTENT_BYTES_MAX - atomicWriteBytes({ checks: checked, mutations: [] });
   const keys: Key[] = [];
-  // The second round keeps the keys, and only copies the values.
+  // If the write is too large, a second round stores the values in V8's format. That round reuses
+  // the translated keys, and only copies the values.
   for (const isOpaque of [false, true]) {
     const changes: KeyMutation[] = [];
     let leftBytes = roomBytes;
@@ -69,7 +71,7 @@ function checkOf(database: Database, check: Check): RevisionCheck {
   const revision = revisionOf(versionstamp);
   const isOurs = revision > 0 && versionstampOf(revision) === versionstamp;
   if (isOurs || relation === ">") return { key, relation, revision };
-  // It lies between two revisions, and equals that of no key.
+  // The versionstamp lies between those of two revisions, so it equals that of no key.
   return { key, relation, revision: relation === "<" ? revision + 1 : Number.MAX_SAFE_INTEGER };
 }
 
@@ -119,7 +121,10 @@ function invalid(reason: string): ApiError {
   return new ApiError("invalid_body", `${reason}.`);
 }
 
-/** Leaves room for the caller and the request key. */
+/**
+ * The maximum size of a write's checks and mutations. It leaves space in the command for the caller
+ * and the idempotency key.
+ */
 const CONTENT_BYTES_MAX = LIMITS.commandBytesMax - 2_048;
 
 const KINDS: Readonly<Record<number, KeyMutation["kind"]>> = {
