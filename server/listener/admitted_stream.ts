@@ -2,16 +2,19 @@
 //
 // Deno 2.9 completes at most 128 reads and writes per poll, and reverses the order of those that
 // are left. While such a backlog lasts, the sockets in its middle are never read, even a peer's or
-// one with a renewal. So once many reads end in one poll, further readers wait here, in a fair
+// one with a lease renewal. So once many reads end in one poll, further readers wait here, in a fair
 // order. The runtime then polls often, and keeps no backlog.
 
 import { BYTES_PER_COST, READ_COST } from "../flow/limits.ts";
 import type { Admit } from "../flow/mod.ts";
 import type { ByteStream } from "../host/host.ts";
 
-/** The bytes of an accepted connection. At most one read of it waits, and further bytes stay in its socket. */
+/**
+ * Wraps an accepted connection so that each read passes admission control. At most one read waits
+ * for admission, and further bytes stay in the socket.
+ */
 export class AdmittedStream implements ByteStream {
-  /** Whether it has become a link between peers, whose reads never wait. */
+  /** Whether the connection has become a link between peers. Its reads then skip admission control. */
   isPeer = false;
   readonly #raw: ByteStream;
   readonly #admit: Admit;

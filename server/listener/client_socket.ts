@@ -1,6 +1,5 @@
-// A client's WebSocket.
+// The interface of a client's WebSocket, whichever server has accepted it.
 
-/** Callbacks of a socket. */
 export interface ClientSocketHandlers {
   /** Called when the socket can send. */
   readonly onOpen: () => void;
@@ -10,12 +9,12 @@ export interface ClientSocketHandlers {
   readonly onClose: () => void;
 }
 
-/** A socket of a client. */
+/** A client's WebSocket, as the node uses it. */
 export interface ClientSocket {
   /** Bytes that wait in the send buffer. */
   readonly bufferedBytes: number;
 
-  /** Sets the callbacks; to be called once, in the turn in which the socket was created. */
+  /** Sets the callbacks. Call it once, in the same event-loop turn in which the socket was created. */
   listen(handlers: ClientSocketHandlers): void;
 
   /** Sends a text frame, or nothing if the socket has closed. */

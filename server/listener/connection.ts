@@ -10,9 +10,14 @@ import type { ByteStream, Clock, Host, Timer } from "../host/host.ts";
 
 /** A connection, whatever protocol it speaks. */
 export interface Connection {
-  /** The time since which it waits for a whole request; infinite while it serves one. */
+  /**
+   * Since when the connection has been waiting for a complete request; `Infinity` while it serves one.
+   */
   readonly waitingSinceMs: number;
-  /** The size of the requests that the client has sent in part, and of the responses that it is to take. */
+  /**
+   * The memory that the connection holds: partly received requests, and responses that the client
+   * has not read yet.
+   */
   readonly heldBytes: number;
   /** The time after which {@linkcode Connection.expire} is due. */
   readonly deadlineMs: number;
@@ -24,9 +29,15 @@ export interface Connection {
   terminate(): void;
 }
 
-/** The time, as precise as the limits need it: to ask the system for each request would cost more. */
+/**
+ * A cached clock that is precise enough for connection timeouts. Asking the system for the time at
+ * each request would cost more.
+ */
 export interface CoarseClock {
-  /** Monotonic. It stands still while the process is paused, which is no fault of a client. */
+  /**
+   * Monotonic time. It stands still while the process is paused, so that a pause does not make
+   * clients time out.
+   */
   readonly nowMs: number;
   /** The wall clock as the Date header shows it. */
   readonly dateText: string;
@@ -36,23 +47,29 @@ export interface CoarseClock {
 export interface ConnectionOptions {
   readonly host: Host;
   readonly handle: HttpHandler;
-  /** Handles the calls of gRPC. Without it, they are requests like any other. */
+  /** Handles gRPC calls. Without it, they are treated as ordinary HTTP requests. */
   readonly handleGrpc?: GrpcHandler | undefined;
   readonly limits: ListenerLimits;
   readonly clock: CoarseClock;
   readonly admit: Admit;
   /** Counts bytes of bodies that have arrived. */
   readonly onReceived?: (sizeBytes: number) => void;
-  /** The budget in which large requests wait for room. Without it, they are read at once. */
+  /**
+   * The memory budget for which large requests wait before they are read. Without it, they are read
+   * at once.
+   */
   readonly budget?: ByteBudget | undefined;
 }
 
-/** Returns the most bytes that all connections may hold. They have one copy, where work has several. */
+/**
+ * Returns the most bytes that all connections together may hold: three times the budget, but at most
+ * `BUDGET_BYTES_MAX`. A connection holds only one copy of a request, while processing it takes several.
+ */
 export function heldBytesMaxOf(budget: ByteBudget | undefined): number {
   return Math.min(3 * (budget?.sizeBytes ?? Infinity), BUDGET_BYTES_MAX);
 }
 
-/** Writes all bytes. */
+/** Writes all bytes to a stream, even if that takes several writes. */
 export async function writeAll(stream: ByteStream, bytes: Uint8Array): Promise<void> {
   let written = await stream.write(bytes);
   while (written < bytes.length) written += await stream.write(bytes.subarray(written));
@@ -67,10 +84,13 @@ export function end(stream: ByteStream): void {
   }
 }
 
-/** The open connections. */
+/**
+ * The set of open connections. It enforces their deadlines and their total memory, and is their
+ * coarse clock.
+ */
 export class Connections implements CoarseClock {
   readonly #connections = new Set<Connection>();
-  /** Those of them that are in the port's reserve. */
+  /** The connections that were admitted to the port's reserve, beyond the limit (port_reserve.ts). */
   readonly #inReserve = new Set<Connection>();
   readonly #host: Host;
   readonly #timer: Pick<Timer, "cancel">;
@@ -100,12 +120,11 @@ export class Connections implements CoarseClock {
     this.#timer = repeat(host.clock, this.#tickMs, () => this.#onTick());
   }
 
-  /** The number of open connections. */
   get size(): number {
     return this.#connections.size;
   }
 
-  /** The number of those in the port's reserve. */
+  /** The number of open connections in the port's reserve. */
   get sizeInReserve(): number {
     return this.#inReserve.size;
   }
@@ -122,7 +141,10 @@ export class Connections implements CoarseClock {
     if (this.size === 0) this.#onEmpty();
   }
 
-  /** Counts bytes of bodies. A fast network brings more between two ticks than the limit allows. */
+  /**
+   * Counts received body bytes, and checks the memory limit early if there are many. A fast network
+   * can deliver more than the limit between two ticks.
+   */
   readonly onReceived = (sizeBytes: number): void => {
     if ((this.#uncheckedBytes += sizeBytes) >= this.#heldBytesMax / 16) this.#limitHeld();
   };
@@ -169,7 +191,10 @@ export class Connections implements CoarseClock {
     this.#limitHeld();
   }
 
-  /** Ends the connections that are due, a few in each turn: clients that came together are due together. */
+  /**
+   * Expires the connections whose deadline has passed, a few in each event-loop turn. Clients that
+   * connected together also expire together.
+   */
   async #expireAll(): Promise<void> {
     this.#isExpiring = true;
     let count = 0;
@@ -181,7 +206,10 @@ export class Connections implements CoarseClock {
     this.#isExpiring = false;
   }
 
-  /** Disconnects the clients that have stalled for longest, if all take too much memory. */
+  /**
+   * If all connections together hold too much memory, disconnects those with the earliest
+   * deadlines, which have stalled for longest.
+   */
   #limitHeld(): void {
     this.#uncheckedBytes = 0;
     const holding = [...this.#connections].filter(({ heldBytes }) => heldBytes > 0);

@@ -1,4 +1,4 @@
-// A connection as the duplex stream that the packages for other protocols take.
+// Adapts a connection to a Node.js `Duplex` stream, which packages such as `ws` require.
 
 import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
@@ -9,7 +9,7 @@ import { joinParts, runsToJoin } from "./joined_parts.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
-/** The stream of a connection that no longer speaks HTTP/1.1. */
+/** A `Duplex` stream over a connection that has been upgraded from HTTP/1.1 to another protocol. */
 export class ConnectionSocket extends Duplex implements Connection {
   readonly waitingSinceMs = Infinity;
   heldBytes = 0;
@@ -17,7 +17,10 @@ export class ConnectionSocket extends Duplex implements Connection {
   readonly #stream: ByteStream;
   #options: Omit<ConnectionOptions, "handle"> | null = null;
   #reservation: Reservation | undefined;
-  /** The readers keep parts of what they get, and each would keep a whole slab alive. */
+  /**
+   * Each read is copied into a buffer of its own. Consumers keep slices of what they get, and each
+   * slice of shared memory would keep a whole slab alive.
+   */
   readonly #buffer = new ReadBuffer((bytes) => Buffer.from(bytes));
 
   /** @param received Bytes that were read from the connection and belong to the new protocol. */
@@ -27,7 +30,10 @@ export class ConnectionSocket extends Duplex implements Connection {
     if (received.length > 0) this.unshift(received);
   }
 
-  /** Subjects unfinished messages to the limits of requests. The protocol then reports their ends. */
+  /**
+   * Applies the time and memory limits of HTTP requests to incomplete messages. The caller must
+   * then report the end of each message with `onMessage`.
+   */
   limitMessages(options: Omit<ConnectionOptions, "handle">): void {
     this.#options = options;
   }
@@ -40,14 +46,14 @@ export class ConnectionSocket extends Duplex implements Connection {
     this.deadlineMs = Infinity;
   }
 
-  /** Notes that some of the bytes belong to no message. */
+  /** Stops counting the bytes of a ping or pong as part of an incomplete message. */
   onControlFrame(sizeBytes: number): void {
     this.heldBytes = Math.max(0, this.heldBytes - sizeBytes);
     if (this.heldBytes <= SMALL_BYTES) this.deadlineMs = Infinity;
   }
 
   expire(): void {
-    // It is no fault of the client if the node does not read.
+    // The client is not to blame while the node has paused reading, so it gets more time.
     if (this.isPaused()) this.deadlineMs += this.#options!.limits.requestMsMax;
     else this.destroy();
   }
@@ -90,7 +96,10 @@ export class ConnectionSocket extends Duplex implements Connection {
     this.#writeParts(parts.map(({ chunk }) => chunk)).then(() => onDone(), onDone);
   }
 
-  /** Joins small parts, so that one write takes them. To copy a large one costs more than a write. */
+  /**
+   * Writes several buffers. Small ones are joined into one write. Large ones are not, since copying
+   * them costs more than a write.
+   */
   async #writeParts(parts: readonly Uint8Array[]): Promise<void> {
     for (const run of runsToJoin(parts)) {
       if (run.length === 1) await writeAll(this.#stream, run[0]!);

@@ -26,7 +26,10 @@ export const STATUS = {
 /** One of {@linkcode STATUS}. */
 export type StatusCode = typeof STATUS[keyof typeof STATUS];
 
-/** The end of a call that has failed. Clients recognize etcd's errors by their exact message. */
+/**
+ * The status with which a failed gRPC call ends. Clients recognize etcd's errors by their exact
+ * message.
+ */
 export class GrpcError extends Error {
   override readonly name = "GrpcError";
   readonly code: StatusCode;
@@ -37,7 +40,7 @@ export class GrpcError extends Error {
   }
 }
 
-/** The stream of one call. */
+/** The HTTP/2 stream of one gRPC call, as its handler sees it. */
 export interface GrpcStream extends Client {
   /** The service and the method, as in `/etcdserverpb.KV/Put`. */
   readonly path: string;
@@ -49,13 +52,22 @@ export interface GrpcStream extends Client {
   readonly failure: GrpcError | null;
   /** Called when the stream has ended, for whatever reason. */
   onEnded: ((reason: GrpcError) => void) | null;
-  /** Resolves when the earlier writes of the connection are decoded, or the call ends; null without an order. */
+  /**
+   * Resolves when the connection's earlier writes have been decoded, or when the call ends. It is
+   * null unless the call was queued by `keepOrder`.
+   */
   readonly readyToDecode: Promise<void> | null;
 
-  /** Puts the call behind the earlier writes of its connection, as soon as its request has arrived whole. */
+  /**
+   * Queues the call behind the earlier writes of its connection as soon as its request has fully
+   * arrived, so that writes are decoded in order.
+   */
   keepOrder(): void;
 
-  /** Lets the next write of the connection be decoded. The end of the call does that, too. */
+  /**
+   * Reports that the request is decoded, so that the connection's next write may be. Ending the
+   * call does that, too.
+   */
   onDecoded(): void;
 
   /**
@@ -67,32 +79,43 @@ export interface GrpcStream extends Client {
   receive(admit: (sizeBytes: number) => Promise<void>): Promise<Uint8Array | null>;
 
   /**
-   * Sends a part of the messages, each of which has its prefix. Returns null if the client had room for it,
-   * and else a promise that the next part must wait for.
+   * Sends bytes of the response. The caller adds the prefix of each message. Returns null if flow
+   * control let all bytes out, and else a promise to await before the next `send`.
    */
   send(bytes: Uint8Array): Promise<void> | null;
 
   /** Ends the call, with the status OK if there is no failure. Further calls do nothing. */
   end(failure: GrpcError | null): void;
 
-  /** Ends a call in the middle of a message, with its connection if the client takes nothing on that. */
+  /**
+   * Aborts a call in the middle of a response message. If the client has stalled the whole
+   * connection, it closes that connection.
+   */
   evict(failure: GrpcError): void;
 }
 
-/** Handles a call. It ends when the call has ended, or only waits: a connection has few handlers. */
+/**
+ * Handles a gRPC call. The promise resolves when the call has ended, or when all that is left is a
+ * long wait, since a connection runs only a limited number of handlers at a time.
+ */
 export type GrpcHandler = (stream: GrpcStream) => Promise<void>;
 
 /** The size of a message's prefix: a flag for compression, and the length in 32 bits, big-endian. */
 export const PREFIX_BYTES = 5;
 
-/** Whether a request begins a call. No web page makes one: its request gets the checks of HTTP. */
+/**
+ * Whether the headers begin a gRPC call. Web pages make no gRPC calls, so a request with `Origin`
+ * is treated as ordinary HTTP, and gets its checks.
+ */
 export function isGrpc(headers: ReadonlyMap<string, string>): boolean {
   const type = headers.get("content-type");
   return type !== undefined && /^application\/grpc(?:$|[+;])/.test(type) &&
     headers.get(":method") === "POST" && !headers.has("origin");
 }
 
-/** Handles a call by ending it. */
+/**
+ * Ends a gRPC call with a failure, and returns the resolved promise that a `GrpcHandler` must return.
+ */
 export function refuseCall(stream: GrpcStream, failure: GrpcError): Promise<void> {
   stream.end(failure);
   return Promise.resolve();

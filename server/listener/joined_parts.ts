@@ -3,15 +3,21 @@
 import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
 import { freeBytes, transientBytes } from "@raftkv/core/internal";
 
-/** Most bytes that are copied to save a write, which costs about as much. */
+/**
+ * The most bytes that are copied in order to save a socket write. Copying this much costs about as
+ * much as a write.
+ */
 export const JOINED_BYTES_MAX = 262_144;
 
-/** Returns the size of all parts. */
+/** Returns the total size of all parts. */
 export function sizeBytesOf(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** Splits parts into runs of at most {@linkcode JOINED_BYTES_MAX}. A larger part is a run of its own. */
+/**
+ * Groups consecutive parts so that each group has at most {@linkcode JOINED_BYTES_MAX}. A larger
+ * part is a group of its own.
+ */
 export function runsToJoin(parts: readonly Uint8Array[]): Uint8Array[][] {
   const runs: Uint8Array[][] = [];
   let runBytes = Infinity;
@@ -26,7 +32,7 @@ export function runsToJoin(parts: readonly Uint8Array[]): Uint8Array[][] {
   return runs;
 }
 
-/** Returns a copy of all parts, which the caller may free. */
+/** Concatenates parts into a new buffer, which the caller may free. */
 export function joinParts(parts: readonly Uint8Array[]): Uint8Array {
   const whole = joined.keep(joined.reserve(sizeBytesOf(parts)));
   let at = 0;
@@ -39,7 +45,10 @@ export function joinParts(parts: readonly Uint8Array[]): Uint8Array {
 
 const joined = new ByteSlab();
 
-/** Returns a writer with the same bytes, and room for more. It frees the memory of one that it replaces. */
+/**
+ * Returns a writer with the same content that can take `moreBytes` more. If it replaces `writer`
+ * with a larger one, it frees the old memory.
+ */
 export function withRoom(writer: ByteWriter, moreBytes: number): ByteWriter {
   const sizeBytes = writer.sizeBytes + moreBytes;
   if (sizeBytes <= SMALL_BYTES) return writer;
@@ -51,5 +60,8 @@ export function withRoom(writer: ByteWriter, moreBytes: number): ByteWriter {
   return larger;
 }
 
-/** Up to this size, a writer grows by itself, in memory that is never freed under it. */
+/**
+ * Up to this size, `withRoom` lets a `ByteWriter` grow by itself, in ordinary memory that is never
+ * freed explicitly.
+ */
 export const SMALL_BYTES = 16_384;

@@ -22,7 +22,7 @@
 //
 // - A connection is in `Connections` (connection.ts) at every stage. That one set enforces the
 //   deadlines, and bounds the bytes of unfinished requests and unread responses.
-// - The clock of the deadlines stands still while the process is paused, which is no fault of a
+// - The clock of the deadlines stands still while the process is paused, so a pause expires no
 //   client.
 // - All work of a client passes admission control (../flow/admission.ts). The messages of peers
 //   do not.
@@ -55,7 +55,7 @@ import { isOpenProbe, mayUseReserve } from "./urgent_paths.ts";
 import { sleep } from "../host/clock.ts";
 
 /**
- * Opens a port.
+ * Starts to listen on a port.
  *
  * @throws {PortTakenError} if another program has it
  */
@@ -71,7 +71,7 @@ class PortListener implements NodeListener {
   readonly #port: Port;
   readonly #connections: Connections;
   readonly #webSockets: WebSocketServer;
-  /** Ends when the port is free again. */
+  /** Resolves when the accept loop has ended, and the port is free again. */
   readonly #accepting: Promise<void>;
   readonly #tls: TlsServer | null;
   readonly #files: OpenFiles | null;
@@ -80,8 +80,8 @@ class PortListener implements NodeListener {
   readonly #newcomers = new WeakMap<Connection, Admitted>();
   readonly #admission: Admission;
   /**
-   * New handshakes wait apart from the reads. In one queue, the reads that finish a handshake would wait
-   * behind all new handshakes of a burst.
+   * A separate admission queue for new TLS handshakes. If they shared the queue of socket reads,
+   * the reads that finish a handshake would wait behind all new handshakes of a burst.
    */
   readonly #handshakes: Admission;
   readonly #refusals = new Reminder();
@@ -160,8 +160,9 @@ class PortListener implements NodeListener {
   }
 
   /**
-   * Displaces the connection that has waited longest. If that has sent no request yet, it may be a peer's,
-   * and moves to the reserve where possible.
+   * Frees a slot by displacing the connection that has waited longest for a request. If that one
+   * has not sent any request yet, it may be a peer's, and moves to the reserve where possible.
+   * Returns whether a slot was freed.
    */
   #maybeMakeRoom(): boolean {
     const oldest = this.#connections.longestWaiting();
@@ -198,7 +199,10 @@ class PortListener implements NodeListener {
     }
   }
 
-  /** Waits for the handshake. The time limit for headers applies to it. */
+  /**
+   * Waits for the TLS handshake, if the client begins one. The timeout for request headers applies
+   * to it.
+   */
   async #handshake(admitted: Admitted, tls: TlsServer): Promise<Accepted> {
     const { incoming, isInReserve } = admitted;
     const { nowMs } = this.#connections;
@@ -290,7 +294,7 @@ class PortListener implements NodeListener {
     }
   }
 
-  /** Returns the handler of one connection's calls, if the node serves gRPC. */
+  /** Returns the handler of one connection's gRPC calls; undefined if the node serves no gRPC. */
   #grpcHandlerOf(
     { clientFailure }: Accepted,
     identified: (call: GrpcStream) => GrpcStream,
@@ -309,7 +313,10 @@ class PortListener implements NodeListener {
     this.#webSockets.acceptClient(request, socket);
   }
 
-  /** The peer transport has limits of its own, so it gets the socket of `node:tls` without a wrapper. */
+  /**
+   * Hands a peer's connection to the WebSocket server. The peer transport has its own limits, so
+   * with TLS it gets the socket of `node:tls` without a wrapper.
+   */
   #acceptPeer({ request, stream, received }: Upgrade, { incoming, isInReserve }: Admitted): void {
     const socket = stream instanceof TlsStream
       ? stream.handOver(received)
@@ -335,17 +342,20 @@ class PortListener implements NodeListener {
   }
 }
 
-/** A connection that the port has accepted. */
+/** A connection that the operating system has accepted, before the connection limits are checked. */
 interface Incoming extends IncomingConnection {
   readonly stream: AdmittedStream;
   readonly source: ClientConnection;
   readonly admit: Admit;
 }
 
-/** A connection that the port has admitted. */
+/** A connection that has passed the connection limits, or has entered the reserve. */
 interface Admitted {
   readonly incoming: Incoming;
-  /** Whether it is closed unless it proves to be a peer's, a probe or an operator's. */
+  /**
+   * Whether it is in the port's reserve, and so is closed unless it turns out to be a peer's, a
+   * health probe or an operator's request.
+   */
   isInReserve: boolean;
 }
 
@@ -357,7 +367,10 @@ interface Upgrade {
   readonly received: Uint8Array;
 }
 
-/** Ends a connection of the reserve without a response, so that its client tries another node. */
+/**
+ * Thrown to close a connection in the reserve without a response, so that its client tries another
+ * node.
+ */
 const NO_ROOM = new Error("The port has reached its connection limit");
 
 /** The pause after an error of `accept`, so that a lasting error causes no busy loop. */

@@ -4,73 +4,110 @@ import { LIMITS } from "@raftkv/core";
 import { type ApiError, FAILURES } from "@raftkv/core/api";
 import { failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 
-/** The client of a request, as its connection shows it. */
+/** What the listener knows about the client of a request from its connection. */
 export interface Client {
-  /** Its IP address, if the request came over a connection. */
+  /** The client's IP address, if the request came over a network connection. */
   address?: string;
-  /** Whether that connection uses TLS. */
+  /** Whether the connection uses TLS. */
   isSecure?: boolean;
-  /** The common name in its certificate, if the node's CA has signed that. */
+  /** The common name (CN) in the client's certificate, if the node's CA has signed it. */
   commonName?: string | null;
-  /** Stands for that connection, if it serves many requests at a time. */
+  /** Identifies the connection if it is multiplexed, as with HTTP/2. */
   readonly connection?: object;
-  /** The record of that connection, in which a node notes whose requests it carries. */
+  /**
+   * An object that all requests of the connection share. It has the client's address, and the node
+   * records in it whose credential the requests carry.
+   */
   source?: { readonly address: string; credential: string };
-  /** The wait of a gRPC call for its handler. The time of any other request begins with its handler. */
+  /**
+   * How long a gRPC call waited in its connection's queue before its handler started. The timeout
+   * of any other request starts with its handler.
+   */
   waitedMs?: number;
-  /** The time for which the queue of that call had not been empty. */
+  /**
+   * How long that connection's queue had been continuously non-empty when the gRPC call's handler
+   * started.
+   */
   standingMs?: number;
 }
 
 /** A request with its whole body. */
 export interface HttpRequest extends Client {
-  /** In capitals. A HEAD request is a GET whose response is sent without its body. */
+  /**
+   * The HTTP method, in capitals. A HEAD request appears as a GET whose response is sent without
+   * its body.
+   */
   readonly method: string;
   /** The path as the client sent it, percent-encoded. */
   readonly path: string;
   /** The part of the target after the question mark, percent-encoded; empty if there is none. */
   readonly query: string;
-  /** Names are in lower case. The values of a repeated header are joined by commas. */
+  /** The headers by lower-case name. The values of a repeated header are joined by commas. */
   readonly headers: ReadonlyMap<string, string>;
-  /** Valid until the response is complete: a handler copies the bytes that it keeps. */
+  /**
+   * The whole body. It is valid only until the response is complete, so a handler must copy the
+   * bytes that it keeps.
+   */
   readonly body: Uint8Array;
   /** The error of a request that cannot be handled; null if it can. */
   readonly failure: ApiError | null;
-  /** Lets one write of its connection be decoded at a time, if that serves many requests at a time. */
+  /**
+   * On a multiplexed connection: a lock that lets only one write request be decoded at a time, so
+   * that writes keep their order.
+   */
   readonly decoding?:
     | { readonly free: number; reserve(): { ready: Promise<void>; end(): void } }
     | undefined;
   /**
-   * Sends a head before the response, and waits until the client has it. Of the response, only the body is
-   * sent then. Only HTTP/2 can tell what a client has.
+   * Sends the status and headers before the response is ready, and waits until the client has
+   * received them. Only the body of the handler's response is sent then. It exists only with
+   * HTTP/2, where a ping can confirm receipt.
    *
    * @throws {ApiError} if the client leaves first
    */
   readonly sendHead?: (head: Omit<HttpResponse, "body">) => Promise<void>;
-  /** Waits until the connection has room for one more large response, if it serves many requests at a time. */
+  /**
+   * On a multiplexed connection: waits until the connection may have one more large response in
+   * progress.
+   */
   readonly awaitRoom?: () => Promise<void>;
-  /** Calls back when a response that is no stream has been sent, or never will be. */
+  /**
+   * Registers a callback for when the response has been sent, or never will be. It does not cover a
+   * streamed body.
+   */
   whenSent?: ((onSent: () => void) => void) | undefined;
-  /** Calls back when the client leaves, perhaps after the response. The body is no longer valid from now on. */
+  /**
+   * Registers a callback for when the client disconnects, which may be after the response. Once
+   * this is called, `body` is no longer valid.
+   */
   watchClient?: ((onLeft: () => void) => void) | undefined;
 }
 
-/** A response. */
+/** The response that a handler returns to the listener. */
 export interface HttpResponse {
   /** The HTTP status. */
   readonly status: number;
-  /** Names are in lower case. The listener adds `content-length`, except to a stream, which may bring its own. */
+  /**
+   * The headers by lower-case name. The listener adds `content-length`, except for a streamed body,
+   * for which the handler may set it.
+   */
   readonly headers: Record<string, string>;
-  /** A stream is created while it is sent, and cancelled if the client leaves. */
+  /**
+   * The body. A stream is read as fast as the client receives it, and cancelled if the client
+   * disconnects.
+   */
   readonly body: string | Uint8Array | ReadableStream<Uint8Array> | null;
   /** Whether a stream may go on until its client leaves, as that of a watch does. Default: true. */
   readonly isEndless?: boolean;
 }
 
-/** Handles a request. */
+/** Takes a request from the listener, and returns its response. */
 export type HttpHandler = (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 
-/** Returns the limit of a body. etcd's JSON gateway has a larger one, since it takes its values in base64. */
+/**
+ * Returns the maximum body size for a request path. etcd's JSON gateway has a larger limit, since
+ * it takes its values in base64.
+ */
 export function bodyBytesMaxOf(path: string): number {
   return path.startsWith("/v3") ? 2 * LIMITS.requestBytesMax : LIMITS.requestBytesMax;
 }

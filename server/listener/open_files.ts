@@ -3,11 +3,17 @@
 import type { Resources } from "../host/host.ts";
 import { RESERVE_CONNECTIONS } from "./port_reserve.ts";
 
-/** Descriptors that stay free. */
+/** The number of file descriptors that connections must leave free. */
 const FREE_FILES = 32;
-/** Connections that one check admits. */
+/**
+ * How many more connections one check of the free descriptors allows, so that not every connection
+ * needs a check.
+ */
 const CONNECTIONS_PER_CHECK = 32;
-/** The time for which a limit counts once it is found: the program around the node may close files. */
+/**
+ * How long the node waits before it counts the free descriptors again after a shortage. The program
+ * that embeds the node may close files meanwhile.
+ */
 const RECHECK_MS = 10_000;
 
 /** Keeps connections from taking the file descriptors that log, snapshots and peers need. */
@@ -24,13 +30,13 @@ export class OpenFiles {
     this.#path = path;
   }
 
-  /** The connections that the port's reserve may have beyond those that are allowed. */
+  /** How many connections the port's reserve may have, in addition to the ordinary ones. */
   get reserveMax(): number {
     return this.#reserveMax;
   }
 
   /**
-   * Whether enough descriptors are free with so many connections open.
+   * Whether enough descriptors are free with this number of connections open.
    *
    * @param options `inReserve` is the number of further connections in the port's reserve.
    */

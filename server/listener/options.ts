@@ -13,7 +13,7 @@ import type { ClientConnection } from "../monitor/client_monitor.ts";
 
 export { LISTENER_LIMITS, type ListenerLimits } from "../config/connection_limits.ts";
 
-/** An open port. */
+/** A server that listens on a port. */
 export interface Listener {
   /** The address it is bound to. */
   readonly host: string;
@@ -29,7 +29,7 @@ export interface Listener {
   close(): Promise<void>;
 }
 
-/** An open port, with what only a node needs of it. */
+/** A `Listener` that also lists its clients, which only a node needs. */
 export interface NodeListener extends Listener {
   /** The open connections of HTTP/1.1 and HTTP/2. One that becomes a WebSocket leaves the set. */
   readonly clients: ReadonlySet<ClientConnection>;
@@ -39,22 +39,27 @@ export interface NodeListener extends Listener {
 export interface ListenerOptions {
   readonly host: Host;
   readonly address: PortAddress;
-  /** Answers a request. */
+  /** Handles an HTTP request. */
   readonly handle: HttpHandler;
-  /** Answers a call of gRPC, if the port serves any. */
+  /** Handles a gRPC call, if the port serves gRPC. */
   readonly handleGrpc?: GrpcHandler;
-  /** Takes a WebSocket of a peer; must set its callbacks in the same turn. */
+  /** Takes over a peer's WebSocket. It must set the socket's callbacks in the same event-loop turn. */
   readonly onPeerSocket: (socket: PeerSocket, request: HttpRequest) => void;
-  /** Takes a WebSocket of a client; must set its callbacks in the same turn. */
+  /**
+   * Takes over a client's WebSocket. It must set the socket's callbacks in the same event-loop turn.
+   */
   readonly onClientSocket: (socket: ClientSocket, request: HttpRequest) => void;
   /** The web pages that may open WebSockets besides the node's own; none if not given. */
   readonly origins?: Origins;
   readonly limits: ListenerLimits;
-  /** The budget in which large requests wait for room. */
+  /** The memory budget for which large requests wait before they are read. */
   readonly budget?: ByteBudget;
   /** The certificates of TLS, if the node has any. */
   readonly credentials?: Credentials;
-  /** The directory whose files the process must still be able to open, however many clients come. */
+  /**
+   * The node's data directory. If it is given, the listener keeps file descriptors free for it,
+   * however many clients connect.
+   */
   readonly dataDirectory?: string | null;
   /** Receives the reason for which clients are turned away, at most every ten seconds. */
   readonly onRefusing?: (reason: string) => void;

@@ -1,5 +1,5 @@
 /**
- * The listener of a node for programs that are no node: HTTP/1.1 and HTTP/2 without TLS.
+ * A node's HTTP listener for use by other programs: HTTP/1.1 and HTTP/2 without TLS.
  *
  * @module
  */
@@ -25,9 +25,11 @@ export type { Reservation } from "../flow/byte_budget.ts";
 export { SMALL_REQUEST_BYTES } from "../flow/limits.ts";
 export type { Listener };
 
-/** The bytes of the large requests that a program works on. */
+/**
+ * A memory budget that bounds the total size of the large requests that a program processes at a time.
+ */
 export class ByteBudget extends ClockedBudget {
-  /** Creates a budget of which nothing is taken. */
+  /** Creates an unused budget of `sizeBytes` bytes. */
   constructor(sizeBytes: number = BUDGET_BYTES_MAX) {
     super(sizeBytes, systemHost.clock);
   }

@@ -1,8 +1,8 @@
-// The connections that a full port admits beyond its limit. A node that locked out its peers would lose
-// its quorum to clients, and one that locked out its probes would be restarted.
+// The reserve: a few connections that a full port admits beyond its limit. A node whose clients locked
+// out its peers would lose its quorum, and one that locked out its health probes would be restarted.
 //
-// Nothing tells a peer or a probe from a client before its first request. So the reserve admits anyone,
-// for a short time.
+// A peer or a probe cannot be told from a client before its first request. So the reserve admits
+// anyone, but only for a short time.
 
 import type { Clock, IncomingConnection, Timer } from "../host/host.ts";
 import { end } from "./connection.ts";
@@ -10,13 +10,19 @@ import { end } from "./connection.ts";
 /** Most connections in the reserve. */
 export const RESERVE_CONNECTIONS = 32;
 
-/** The time for a handshake and a probe. */
+/**
+ * How long a connection may stay in the reserve unless it is a peer's: enough for a handshake and a
+ * health probe.
+ */
 const STAY_MS_MAX = 5_000;
 
 /** The connections of the reserve, from their acceptance to their end. */
 export class PortReserve {
   readonly #clock: Clock;
-  /** Those that are not known as peers, oldest first. */
+  /**
+   * The connections in the reserve that are not known to be peers, oldest first, each with the
+   * timer that ends it.
+   */
   readonly #strangers = new Map<IncomingConnection, Timer>();
   readonly #peers = new Set<IncomingConnection>();
 
@@ -28,7 +34,10 @@ export class PortReserve {
     return this.#strangers.size + this.#peers.size;
   }
 
-  /** Admits a connection, if need be in place of another. Returns whether it did. */
+  /**
+   * Admits a connection to the reserve, displacing another if the reserve is full. Returns whether
+   * it was admitted.
+   */
   maybeAdmit(incoming: IncomingConnection, sizeMax: number): boolean {
     if (this.size >= sizeMax) {
       const displaced = this.#oldestOfBusiestAddress();
@@ -40,8 +49,8 @@ export class PortReserve {
   }
 
   /**
-   * Lets a connection stay, and returns the function to call at its end. The mesh ends it unless it proves
-   * to be a member's.
+   * Keeps a peer's connection in the reserve, and returns the function to call when it closes. The
+   * peer transport closes it unless it proves to be from a member.
    */
   keepAsPeer(incoming: IncomingConnection): () => void {
     this.#peers.add(incoming);
@@ -59,7 +68,10 @@ export class PortReserve {
     end(incoming.stream);
   }
 
-  /** The clients of one host then displace each other, and no peer on another. */
+  /**
+   * Chooses the connection to displace: the oldest from the address that has the most. The clients
+   * of one host then displace each other, and not a peer on another host.
+   */
   #oldestOfBusiestAddress(): IncomingConnection | undefined {
     const groups = Map.groupBy(this.#strangers.keys(), ({ remoteAddress }) => remoteAddress);
     return [...groups.values()].sort((a, b) => b.length - a.length)[0]?.[0];

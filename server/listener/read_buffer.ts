@@ -2,11 +2,14 @@
 
 import { freeBytes, transientBytes } from "@raftkv/core/internal";
 
-/** Is large only while reads fill it. A connection that has once filled it keeps a medium size. */
+/**
+ * A read buffer that adapts its size. It is large only while reads keep filling it. Once a read has
+ * filled the small size, it stays at least at the medium size.
+ */
 export class ReadBuffer<Result> {
   readonly #consume: (bytes: Uint8Array) => Result;
   #kept: Uint8Array = new Uint8Array(SMALL_BYTES);
-  /** The space for the next read. */
+  /** The buffer for the next read. */
   space: Uint8Array = this.#kept;
 
   /** @param consume Takes the bytes of a read, and must copy those that it keeps. */

@@ -25,8 +25,8 @@ export function targetOf(url: string): RequestTarget {
 
 /**
  * Returns the failure of an ambiguous path, or null. Most clients and URL parsers resolve a segment
- * `.` or `..`, encoded or not, and turn a backslash into a slash: such a path would name different
- * keys here and there.
+ * `.` or `..`, encoded or not, and turn a backslash into a slash. Such a path would name one key
+ * for the node and another for them.
  */
 export function targetFailure(path: string): ApiError | null {
   const reason = AMBIGUOUS_SEGMENT.test(path)

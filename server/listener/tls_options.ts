@@ -3,7 +3,10 @@
 import { createSecureContext, type SecureVersion, type TLSSocketOptions } from "node:tls";
 import type { Certificates } from "../config/credential_files.ts";
 
-/** To read the private key takes longer than a handshake. */
+/**
+ * Caches the TLS options by certificates and version, since parsing the private key takes longer
+ * than a handshake.
+ */
 const CACHE = new WeakMap<Certificates, Map<SecureVersion | undefined, TLSSocketOptions>>();
 
 /**
@@ -22,11 +25,12 @@ export function serverOptionsOf(
       ...version === undefined ? {} : { minVersion: version, maxVersion: version },
       honorCipherOrder: true,
     }),
-    // A proxy offers both, and can pass gRPC only over h2. The first request tells which one the
-    // client speaks.
+    // A proxy offers both protocols, and can pass gRPC only over h2. The first request shows which
+    // one the client really speaks.
     ALPNProtocols: ["h2", "http/1.1"],
     requestCert: certificates.ca !== undefined,
-    // A response can say what is missing, and an alert cannot.
+    // A missing or invalid certificate is refused later: an HTTP response can say what is wrong,
+    // and a TLS alert cannot.
     rejectUnauthorized: false,
   }));
 }

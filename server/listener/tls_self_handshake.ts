@@ -1,5 +1,5 @@
-// A handshake of a node with itself, in memory. The runtime cannot use every key and signature that
-// the rules for certificates allow.
+// Tests a node's certificate by a TLS handshake with itself, in memory. This is needed because the
+// runtime cannot use every key and signature that passes the other checks of certificates.
 
 import { once } from "node:events";
 import { duplexPair } from "node:stream";

@@ -12,21 +12,27 @@ import { serverOptionsOf } from "./tls_options.ts";
 import { HANDSHAKE_RECORD, TlsStream } from "./tls_stream.ts";
 import type { ByteStream, Host } from "../host/host.ts";
 
-/** A connection after its handshake, if it has one. */
+/** A connection after its TLS handshake, or one that uses no TLS. */
 export interface Accepted {
-  /** Its bytes, decrypted. */
+  /** The connection's bytes, decrypted if it uses TLS. */
   readonly stream: ByteStream;
   /** Whether it uses TLS. */
   readonly isSecure: boolean;
   /** The common name in the client's certificate, if the node's CA has signed that. */
   readonly commonName?: string | null;
-  /** The failure of its requests, except for probes; null if they are served. */
+  /**
+   * The error that all its requests except health probes get, because TLS or a certificate is
+   * missing; null if they are served.
+   */
   readonly clientFailure: ApiError | null;
-  /** Returns the failure of its request for a link between peers; null if it may try. */
+  /**
+   * Returns the error that refuses this connection as a link between peers; null if TLS does not
+   * forbid it.
+   */
   readonly peerFailure: () => ApiError | null;
 }
 
-/** Runs handshakes with the present certificates. */
+/** Runs the server's side of TLS handshakes, with the node's current certificates. */
 export class TlsServer {
   readonly #credentials: Credentials;
   readonly #clients: TrustedConnections;
@@ -79,16 +85,18 @@ export class TlsServer {
       clientFailure: tlsMode === "mutual" && client === null
         ? lacking("a client certificate")
         : null,
-      // The certificate of a client names no host, so that it cannot pose as a node.
+      // A client's certificate names no host, which keeps a client from posing as a node.
       peerFailure: () =>
         requiresTls && !client?.hasHost ? lacking("the certificate of a node") : null,
     };
   }
 
   /**
-   * Declines to resume a session whose certificate fails the check, so that a client that has renewed
-   * it shows the new one. The runtime resumes every session, but only in that session's version of TLS.
-   * A 401 would not do: it follows a new ticket for the same certificate.
+   * Returns the TLS options with which to restart a handshake that would resume a session whose
+   * certificate now fails the check; none otherwise. A full handshake makes a client that has
+   * renewed its certificate present the new one. The runtime resumes every session, but only in
+   * that session's TLS version, so the options force the other version. A 401 would not help, since
+   * the client would already have a new ticket for the same certificate.
    */
   #alternativesTo(socket: TLSSocket, certificates: Certificates): TLSSocketOptions[] {
     const shown = shownBy(socket);
@@ -96,13 +104,17 @@ export class TlsServer {
     if (this.#clients.judge(shown).kind === "accepted") return [];
     const otherVersion = socket.getProtocol() === "TLSv1.3" ? "TLSv1.2" : "TLSv1.3";
     const full = serverOptionsOf(certificates, otherVersion);
-    // A client without that version drops its session after the fatal alert (RFC 5246, section
-    // 7.2.2). But where no certificate is required, it may be served with the session that it has.
+    // A client that lacks the other TLS version drops its session after the fatal alert (RFC 5246,
+    // section 7.2.2). But where no certificate is required, it may be served with the session that
+    // it has.
     return this.#credentials.tlsMode === "mutual" ? [full] : [full, serverOptionsOf(certificates)];
   }
 }
 
-/** A session that cannot be declined is resumed where clients need no certificate. */
+/**
+ * Added to a certificate error on a resumed TLS session. Where clients need no certificate, a
+ * session is resumed if the node cannot force a full handshake.
+ */
 const RESUMED_ADVICE =
   "The TLS session was resumed: restart the client if it has a new certificate";
 

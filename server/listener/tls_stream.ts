@@ -5,10 +5,10 @@
 // - `Deno.listenTls` (4 µs) has no client certificates and no TCP_NODELAY, so a response that
 //   follows another waits 40 ms.
 // - `node:tls` on a socket of `node:net` (10 µs) goes on reading into memory while it is paused. It
-//   also answers a hello by itself, so the node could not decline an outdated session.
+//   also responds to a hello by itself, so the node could not decline an outdated session.
 // - The private handle of `node:tls` (8 µs) may change with any release.
 //
-// The times are of a server that answers 64 clients of `h2load` with a constant, on two cores of an
+// The times are of a server that responds to 64 clients of `h2load` with a constant, on two cores of an
 // AMD EPYC.
 
 import { Buffer } from "node:buffer";
@@ -21,36 +21,45 @@ import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
 /**
- * Looks at a handshake before the server responds to a hello. Returns the options to try in its place,
- * in their order; none to go on. A handshake that cannot begin again, as after a HelloRetryRequest,
- * fails unless its own options are among them.
+ * Inspects a TLS handshake before the server responds to the ClientHello. Returns the options with
+ * which to restart it, to be tried in order; an empty list lets it go on. A handshake that cannot be
+ * restarted, as after a HelloRetryRequest, fails unless the list is empty or includes its own options.
  */
 export type Review = (socket: TLSSocket) => TLSSocketOptions[];
 
-/** A handshake that can begin again, because the client has seen nothing of it. */
+/**
+ * The state of a TLS handshake that can still be restarted, because the server has sent nothing yet.
+ */
 interface Opening {
   /** The client's hello, as far as it has arrived. */
   readonly received: ByteWriter;
-  /** Null once it was called. */
+  /** Decides whether to restart the handshake; null once it has been called. */
   review: Review | null;
   alternatives: TLSSocketOptions[];
 }
 
-/** Reads from the connection only while its own reader waits, so that a client cannot fill the memory. */
+/**
+ * The server's side of a TLS connection, as a stream of plaintext bytes. It reads from the socket
+ * only while its own reader waits, so that a client cannot fill the memory.
+ */
 export class TlsStream implements ByteStream {
   readonly #raw: ByteStream;
-  /** The encrypted bytes as `node:tls` takes and gives them. */
+  /** The stream through which `node:tls` reads and writes the encrypted bytes. */
   #wire: Duplex | null = null;
   readonly #buffer = new ReadBuffer((bytes) => this.#decrypt(bytes));
   readonly #decrypted: Uint8Array[] = [];
-  /** The part of the first of them that was read. */
+  /** How many bytes of the first chunk in `#decrypted` were already read. */
   #readBytes = 0;
   #socket: TLSSocket | null = null;
-  /** Null once the server has sent its first bytes. */
+  /** What is needed to restart the handshake; null once the server has sent its first bytes. */
   #opening: Opening | null = null;
-  /** Whether the review lets a handshake go on that cannot begin again. */
+  /**
+   * Returns whether a handshake that can no longer be restarted passes the check given to `handshake`.
+   */
   #mayGoOn: () => boolean = () => true;
-  /** The bytes that wait for the start of the socket; null after that. */
+  /**
+   * The received bytes that wait until the `TLSSocket` has started, in the next tick; null after that.
+   */
   #held: Uint8Array[] | null = null;
   #isSecure = false;
   #isHandedOver = false;
@@ -156,7 +165,10 @@ export class TlsStream implements ByteStream {
     return socket.resume();
   }
 
-  /** Gives the client's hello to a new socket with the next options, if there are any. */
+  /**
+   * Restarts the handshake: replays the ClientHello to a new `TLSSocket` with the next alternative
+   * options. Returns false if there are none.
+   */
   #maybeTryNext(): boolean {
     const opening = this.#opening;
     const options = opening?.alternatives.shift();
@@ -180,7 +192,10 @@ export class TlsStream implements ByteStream {
     this.#wire?.destroy();
   }
 
-  /** Creates the socket, and returns its wire. A socket that was replaced has no further effect. */
+  /**
+   * Creates the `TLSSocket`, and returns the stream of its encrypted side. A socket that was
+   * replaced has no further effect.
+   */
   #open(options: TLSSocketOptions): Duplex {
     let isBroken = false;
     const isCurrent = () => wire === this.#wire && !isBroken;
@@ -217,12 +232,16 @@ export class TlsStream implements ByteStream {
     });
     socket.on("data", this.#onDecrypted);
     socket.on("end", () => isCurrent() && this.#onEnd());
-    // A socket without a server reports a damaged record only as `_tlsError`.
+    // A `TLSSocket` without a `tls.Server` reports a corrupt record only as `_tlsError`.
     for (const event of ["error", "_tlsError", "close"]) socket.on(event, onBroken);
     return wire;
   }
 
-  /** Tries the next options in place of a first response that is an alert, or fails the review. */
+  /**
+   * Called before the server's first response is sent. If that is an alert, or the check of the
+   * handshake asks for other options, it restarts the handshake with the next options, if there are
+   * any. Returns whether it did, in which case the response must be dropped.
+   */
   #maybeWithdraw(response: Uint8Array): boolean {
     const opening = this.#opening;
     if (opening === null) return false;
@@ -239,7 +258,7 @@ export class TlsStream implements ByteStream {
     return isLate && response[0] === HANDSHAKE_RECORD && !this.#mayGoOn();
   }
 
-  /** Keeps a piece of the hello for a handshake that begins again. */
+  /** Saves received bytes of the ClientHello, so that the handshake can be restarted. */
   #remember(bytes: Uint8Array): void {
     if (this.#opening === null) return;
     const { received } = this.#opening;
@@ -274,12 +293,15 @@ export class TlsStream implements ByteStream {
     this.#receive();
   };
 
-  /** Gives the socket the bytes of a read, which the next read overwrites. */
+  /**
+   * Passes received bytes to the `TLSSocket` for decryption. They must be consumed or copied now,
+   * since the next read overwrites them.
+   */
   #decrypt(bytes: Uint8Array): void {
     this.#remember(bytes);
     const wire = this.#wire!;
     const isTakenAtOnce = this.#isSecure && wire.readableFlowing && wire.readableLength === 0;
-    // The socket copies what it takes. `push` would also spend a tick on asking for more.
+    // The socket copies what it consumes. `push` would also spend a tick on asking for more.
     if (isTakenAtOnce) wire.emit("data", bytes);
     else (this.#held ?? wire).push(bytes.slice());
   }
@@ -303,7 +325,10 @@ export class TlsStream implements ByteStream {
   }
 }
 
-/** Frees a large chunk for which the socket has allocated a buffer, as `freeBytes` does and for its reason. */
+/**
+ * Frees a large buffer that the `TLSSocket` has allocated, as `freeBytes` does, instead of waiting
+ * for the garbage collector.
+ */
 function freeChunk(chunk: Uint8Array): void {
   if (chunk.length < FREED_BYTES_MIN || chunk.length !== chunk.buffer.byteLength) return;
   (chunk.buffer as ArrayBuffer).transfer(0);
@@ -312,18 +337,25 @@ function freeChunk(chunk: Uint8Array): void {
 const FREED_BYTES_MIN = 8_192;
 
 /**
- * More than a socket ever holds, since it gets a read only when it is empty. The runtime loses an end
- * that arrives during a pause, after bytes that fill its buffer.
+ * The `highWaterMark` of the `TLSSocket`. It is more than the socket ever holds, since it is fed
+ * only when it is empty. If its buffer filled up, the runtime would lose an end of stream that
+ * arrives during a pause.
  */
 const BUFFER_BYTES = 262_144;
 
-/** The first byte of TLS (RFC 8446, section 5.1). No method of HTTP begins with it. */
+/**
+ * The record type of a TLS handshake, and so the first byte of a TLS connection (RFC 8446, section
+ * 5.1). No HTTP method begins with it.
+ */
 export const HANDSHAKE_RECORD = 22;
 
 /** The record of the fatal alert `handshake_failure` (RFC 8446, section 6). */
 const HANDSHAKE_FAILURE = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
 
-/** A longer hello is not kept, so that a client cannot fill the memory with it. */
+/**
+ * The maximum size of a ClientHello that is saved for a restart, so that a client cannot fill the
+ * memory with one.
+ */
 const HELLO_BYTES_MAX = 65_536;
 
 const CLOSED = new Error("The connection is closed");

@@ -2,12 +2,18 @@
 // probes must not wait behind other requests: a late renewal ends a lease, and a late probe makes the
 // supervisor restart the node.
 
-/** Whether a path needs neither TLS nor a certificate: supervisors ask it, and it reveals nothing. */
+/**
+ * Whether a path is a health probe that needs neither TLS nor a certificate. Supervisors request
+ * it, and it reveals nothing.
+ */
 export function isOpenProbe(path: string): boolean {
   return /^\/(?:livez|readyz)(?:\/[a-z_]+)?$/.test(path);
 }
 
-/** Whether a full port serves a path: probes, a joining node, `status` and `top` ask these. */
+/**
+ * Whether a path is served even when the port is at its connection limit. Health probes, a joining
+ * node, `raftkv status` and `raftkv top` use these paths.
+ */
 export function mayUseReserve(path: string): boolean {
   return isOpenProbe(path) ||
     /^\/(?:health|metrics|cluster\/(?:members|status)|v1\/node\/clients)$/.test(path);
@@ -18,7 +24,10 @@ export function isUrgent(path: string): boolean {
   return PROBE.test(path) || RENEWAL.test(path);
 }
 
-/** Whether a path that is not urgent concerns a lease. No renewal may overtake such a request. */
+/**
+ * Whether a path that is not urgent concerns a lease, as a grant or a revocation does. No renewal
+ * may overtake such a request.
+ */
 export function isOfLease(path: string): boolean {
   return /^\/(?:v1\/leases|v3[a-z]*(?:\/kv)?\/lease\/|etcdserverpb\.Lease\/)/.test(path);
 }

@@ -15,7 +15,9 @@ import type { ListenerOptions } from "./options.ts";
 import { repeat } from "../host/clock.ts";
 import type { Clock, Timer } from "../host/host.ts";
 
-/** Gives each WebSocket to the peer links or to the clients of the node. */
+/**
+ * Completes WebSocket upgrades, and hands each socket to the node's handler for peers or for clients.
+ */
 export class WebSocketServer {
   readonly #options: ListenerOptions;
   readonly #peers: Server;
@@ -31,7 +33,7 @@ export class WebSocketServer {
     this.#clients = serverOf(socketClass, LIMITS.requestBytesMax);
   }
 
-  /** Answers a peer's request, which has passed `upgradeFailure`. */
+  /** Completes the upgrade of a peer's request, which has passed `upgradeFailure`. */
   acceptPeer(request: HttpRequest, socket: Duplex): void {
     this.#peers.handleUpgrade(incomingOf(request), socket, NO_BYTES, (webSocket) => {
       const peer = peerSocketOfWs(webSocket, (onRead) => socket.on("data", onRead));
@@ -39,7 +41,7 @@ export class WebSocketServer {
     });
   }
 
-  /** Answers a client's request, which has passed `upgradeFailure`. */
+  /** Completes the upgrade of a client's request, which has passed `upgradeFailure`. */
   acceptClient(request: HttpRequest, socket: ConnectionSocket): void {
     const protocol = request.headers.has("sec-websocket-protocol") ? SUBPROTOCOL : undefined;
     this.#clients.handleUpgrade(incomingOf(request, protocol), socket, NO_BYTES, (webSocket) => {
@@ -53,13 +55,16 @@ export class WebSocketServer {
     });
   }
 
-  /** Stops to watch over the clients. */
+  /** Stops pinging the clients. */
   close(): void {
     this.#timer?.cancel();
     this.#timer = null;
   }
 
-  /** Disconnects a client that stops answering pings, as after a crash of its machine. */
+  /**
+   * Monitors a client with pings, and disconnects it if it stops responding, as after a crash of
+   * its machine.
+   */
   #watchOver(webSocket: WebSocket): void {
     this.#alive.set(webSocket, true);
     const isAlive = () => {
@@ -86,7 +91,10 @@ export class WebSocketServer {
   }
 }
 
-/** Of lists, the package gets the item that the node has accepted, and need not read them again. */
+/**
+ * Builds the minimal request that `ws` needs for an upgrade. For headers that are lists, it gets
+ * only the item that the node has accepted, so it need not parse them again.
+ */
 function incomingOf({ path, headers }: HttpRequest, protocol?: string): IncomingMessage {
   return {
     method: "GET",
@@ -100,7 +108,7 @@ function incomingOf({ path, headers }: HttpRequest, protocol?: string): Incoming
   } as unknown as IncomingMessage;
 }
 
-/** Wraps an open WebSocket. */
+/** Adapts an open WebSocket of the `ws` package to the `ClientSocket` interface. */
 function clientSocketOf(webSocket: WebSocket): ClientSocket {
   return {
     get bufferedBytes() {
@@ -129,7 +137,10 @@ function clientSocketOf(webSocket: WebSocket): ClientSocket {
   };
 }
 
-/** Returns a class of sockets that end in time when they close. The package's own timer is no host's. */
+/**
+ * Returns a subclass of `WebSocket` that is terminated if closing takes longer than `CLOSE_MS_MAX`.
+ * The `ws` package has its own timer for that, but it does not use the host's clock.
+ */
 function webSocketClassOn(clock: Clock): typeof WebSocket {
   return class extends WebSocket {
     override close(code?: number, reason?: string): void {

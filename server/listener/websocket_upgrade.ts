@@ -1,4 +1,4 @@
-// Decides about requests for WebSockets.
+// Decides whether to accept a request to upgrade to a WebSocket.
 
 import { ApiError } from "@raftkv/core/api";
 import { PEER_PATH } from "@raftkv/transport";
@@ -29,7 +29,7 @@ export function upgradeFailure(
 
 const NONE = new Origins();
 
-/** Returns the failure of a handshake that is none (RFC 6455, section 4.2.1). */
+/** Returns the failure of an invalid WebSocket handshake (RFC 6455, section 4.2.1), or null. */
 function handshakeFailure(headers: HttpRequest["headers"]): ApiError | null {
   if (headers.get("sec-websocket-version") !== "13") {
     return new ApiError("invalid_argument", "The only supported Sec-WebSocket-Version is 13.");

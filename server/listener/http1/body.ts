@@ -5,7 +5,10 @@ import { freeBytes, transientBytes } from "@raftkv/core/internal";
 import { malformed, parseHeaders } from "./headers.ts";
 import type { Http1Input } from "./input.ts";
 
-/** A body of a known length, or one in chunks. It takes memory for what has arrived, not for what is announced. */
+/**
+ * Collects a request body, either of a known length or chunked. It allocates memory for the bytes
+ * that have arrived, not for the announced size.
+ */
 export class Http1Body {
   readonly #isChunked: boolean;
   readonly #sizeBytesMax: number;
@@ -32,7 +35,10 @@ export class Http1Body {
     return this.#sizeBytes;
   }
 
-  /** Returns the place of its next bytes, so that they need no copy; null if it comes in chunks. */
+  /**
+   * Returns the buffer into which the next bytes of the body can be read without a copy; null for a
+   * chunked body.
+   */
   space(): Uint8Array | null {
     if (this.#isChunked) return null;
     const end = this.#sizeBytes + Math.min(this.#left, BODY_READ_BYTES);
@@ -40,16 +46,17 @@ export class Http1Body {
     return this.#bytes.subarray(this.#sizeBytes, end);
   }
 
-  /** Takes note of how many bytes were written into the space. */
+  /** Records how many bytes were read into the buffer from `space`. */
   received(sizeBytes: number): void {
     this.#sizeBytes += sizeBytes;
     this.#left -= sizeBytes;
   }
 
   /**
-   * Takes what has arrived, and returns the body once it is complete, else null. The caller may free it.
+   * Consumes the bytes that have arrived. Returns the body once it is complete, and else null. The
+   * caller may free the returned bytes.
    *
-   * @throws {ApiError} if the body exceeds the limit or is not in chunks as announced
+   * @throws {ApiError} if the body exceeds the limit, or its chunked encoding is malformed
    */
   read(input: Http1Input): Uint8Array | null {
     for (;;) {
@@ -63,7 +70,8 @@ export class Http1Body {
       const text = input.takeText(isLast ? "empty line" : "line end", TEXT_BYTES_MAX);
       if (text === null) return null;
       if (isLast) {
-        // The node reads no trailers, but they must be headers, and change nothing about the length.
+        // The node ignores trailers, but checks that they are valid headers and do not redefine the
+        // body's length.
         parseHeaders(`Transfer-Encoding: chunked\r\n${text.slice(0, -2)}`);
         break;
       }
@@ -108,10 +116,13 @@ export class Http1Body {
 /** Most bytes of one read while a large body arrives. */
 export const BODY_READ_BYTES = 65_536;
 
-/** A size and its extensions (RFC 9112, section 7.1.1), which mean nothing to this node. */
+/**
+ * Matches the line that begins a chunk: its size, and extensions (RFC 9112, section 7.1.1), which
+ * the node ignores.
+ */
 const CHUNK_SIZE = /^([\da-f]+)([ \t]*;[\t\x20-\x7e\x80-\xff]*)?\r\n$/i;
 
 const FIRST_BYTES = 16_384;
 const NO_BYTES = new Uint8Array();
-/** Most bytes of the extensions of all chunks, and of the trailers. */
+/** The size limit for the extensions of all chunks together, and also for the trailers. */
 const TEXT_BYTES_MAX = 16_384;

@@ -14,20 +14,24 @@ import { ChunkFramer, LAST_CHUNK, ResponseWriter } from "./response.ts";
 import type { ByteStream } from "../../host/host.ts";
 
 /**
- * Serves the requests of one connection, one after the other. The responses to those that came in one read
- * leave in one write. While a client does not take its responses, no further request of it is handled.
+ * Serves the requests of one HTTP/1.1 connection, one after the other. The responses to requests
+ * that arrived in one read are sent in one write. While the client does not read its responses,
+ * none of its further requests is handled.
  */
 export class Http1Connection implements Connection {
   readonly #stream: ByteStream;
   readonly #options: ConnectionOptions;
   readonly #parser: Http1Parser;
   readonly #writer = new ResponseWriter();
-  /** The time at which the arriving request began to arrive. */
+  /** When the first bytes of the incomplete request arrived; null between requests. */
   #begunMs: number | null = null;
-  /** A read that began while a response was sent. */
+  /**
+   * A socket read that was started early, while a request was still being served, to detect a
+   * disconnect.
+   */
   #early: Promise<number | null> | null = null;
   #reservation: Reservation | undefined;
-  /** The callbacks of the responses that have not been written yet. */
+  /** The `whenSent` callbacks of the responses that have not been written yet. */
   readonly #unsent: (() => void)[] = [];
   #isClosing = false;
   /** Whether the connection is between two requests. */
@@ -51,7 +55,8 @@ export class Http1Connection implements Connection {
    */
   async serve(): Promise<Http1Request | null> {
     const { limits, clock, budget, admit, onReceived } = this.#options;
-    // All that a usual request waits for is awaited here, since each async function costs it time.
+    // Everything that an ordinary request waits for is awaited inline, since each async function
+    // adds to its time.
     for (let next: Http1Request | null = null;;) {
       while (next === null) {
         if (!this.#awaitsMore()) return null;
@@ -78,11 +83,12 @@ export class Http1Connection implements Connection {
       }
       if (!await this.#respond(next)) break;
       freeBytes(next.body);
-      // V8 keeps the request in this suspended function for as long as the connection is idle.
+      // Drop the body: V8 keeps the request alive in this suspended function for as long as the
+      // connection is idle.
       next.body = NO_BYTES;
       next = this.#parser.next();
       if (next !== null && !this.#writer.isFull) {
-        // The admission of a read covers only its first request.
+        // Admitting a socket read pays only for the first request in it.
         await admit(REQUEST_COST);
         continue;
       }
@@ -94,7 +100,7 @@ export class Http1Connection implements Connection {
       this.deadlineMs = Infinity;
       this.#writer.release();
       this.#onSent();
-      // Responses that fill the writer are the work of a slice.
+      // The responses have filled the writer, which counts as a whole time slice of work.
       if (next !== null) await admit(SLICE_COST);
       this.waitingSinceMs = clock.nowMs;
       this.deadlineMs = clock.nowMs + limits.idleMsMax;
@@ -104,18 +110,18 @@ export class Http1Connection implements Connection {
     return null;
   }
 
-  /** Sends the reason for which the node does not speak the protocol that the last request asks for. */
+  /** Responds with an error to a refused protocol upgrade, and closes the connection. */
   async refuse(failure: ApiError): Promise<void> {
     const { dateText } = this.#options.clock;
     const response = failureResponse(failure);
-    // The only protocol that the node refuses here (RFC 6455, section 4.4).
+    // WebSocket is the only protocol that the node refuses here (RFC 6455, section 4.4).
     response.headers["sec-websocket-version"] = "13";
     this.#writer.add(response, { ...CLOSING, dateText });
     await this.#write();
     await this.#discardRest();
   }
 
-  /** Returns the bytes after the last request. */
+  /** Returns the unparsed bytes after the last request, which belong to the upgraded protocol. */
   rest(): Uint8Array {
     return this.#parser.rest();
   }
@@ -139,7 +145,10 @@ export class Http1Connection implements Connection {
     void this.#write().catch(() => {}).finally(() => this.terminate());
   }
 
-  /** Sets the time limit for the next bytes. Returns whether the connection wants any. */
+  /**
+   * Sets the deadline for the rest of an incomplete request. Returns whether to read on: false if
+   * the connection is idle and closing.
+   */
   #awaitsMore(): boolean {
     const { limits, clock } = this.#options;
     const { arriving } = this.#parser;
@@ -152,7 +161,10 @@ export class Http1Connection implements Connection {
     return true;
   }
 
-  /** Handles a request, apart from `serve`, which would keep the response while the connection is idle. */
+  /**
+   * Handles one request. It is separate from `serve`, whose suspended frame would keep the response
+   * in memory while the connection is idle.
+   */
   #respond(request: Http1Request): Promise<boolean> {
     request.watchClient = this.#watchClient;
     request.whenSent = this.#whenSent;
@@ -171,14 +183,17 @@ export class Http1Connection implements Connection {
     this.#readEarly().then((sizeBytes) => sizeBytes === null && onLeft(), onLeft);
   };
 
-  /** Only a read tells that the client has left while there is nothing to send. */
+  /**
+   * Starts the next socket read early. While there is nothing to send, only a read reveals that the
+   * client has disconnected.
+   */
   #readEarly(): Promise<number | null> {
     return this.#early ??= this.#stream.read(this.#parser.space());
   }
 
   /**
-   * Adds a response to the writer; a stream is sent, and takes a promise. Returns whether the connection
-   * may serve further requests.
+   * Adds a response to the writer. A streamed body is sent right away, and the result is then a
+   * promise. Returns whether the connection may serve further requests.
    */
   #send(request: Http1Request, response: HttpResponse): boolean | Promise<boolean> {
     const { isHead } = request;
@@ -198,7 +213,9 @@ export class Http1Connection implements Connection {
     );
   }
 
-  /** Sends a stream no faster than the client reads it. Returns whether the client was there to its end. */
+  /**
+   * Sends a streamed body no faster than the client reads it. Returns whether the whole body was sent.
+   */
   async #sendStream(
     body: ReadableStream<Uint8Array>,
     { takesChunks, isEndless }: { readonly takesChunks: boolean; readonly isEndless: boolean },
@@ -210,7 +227,7 @@ export class Http1Connection implements Connection {
       isLeft = true;
       reader.cancel().catch(() => {});
     };
-    // A client that has closed only its own half still takes a body that ends (RFC 9112, section 9.6).
+    // A client that has closed only its sending side still gets a finite body (RFC 9112, section 9.6).
     this.#readEarly().then((sizeBytes) => sizeBytes === null && isEndless && onLeft(), onLeft);
     try {
       await this.#write();
@@ -226,7 +243,7 @@ export class Http1Connection implements Connection {
       if (takesChunks) this.#writer.addBytes(LAST_CHUNK);
       return true;
     } catch {
-      // Without the last chunk, the client does not take the body for complete.
+      // The final chunk is not sent, so the client can tell that the body is incomplete.
       reader.cancel().catch(() => {});
       this.terminate();
       return false;
@@ -245,7 +262,10 @@ export class Http1Connection implements Connection {
     this.#onSent();
   }
 
-  /** Writes some of the bytes. A client that does not take them all in time is disconnected. */
+  /**
+   * Starts to write bytes, and returns how many were written. It sets the deadline by which the
+   * client must have read them all.
+   */
   #beginWrite(bytes: Uint8Array): Promise<number> {
     const { clock, limits } = this.#options;
     this.deadlineMs = clock.nowMs + limits.answerMsMax;
@@ -254,8 +274,8 @@ export class Http1Connection implements Connection {
   }
 
   /**
-   * Ends the connection when the client has, too: to close it with bytes unread would destroy the response
-   * on its way (RFC 9112, section 9.6).
+   * Closes the sending side, and discards input until the client closes too. Closing with unread
+   * input would destroy the response in transit (RFC 9112, section 9.6).
    */
   async #discardRest(): Promise<void> {
     const { clock, limits } = this.#options;

@@ -5,7 +5,7 @@ import { ApiError } from "@raftkv/core/api";
 
 /** The header fields of a request, and what they say about its body and its connection. */
 export interface HeaderFields {
-  /** By name in lower case. Values of a repeated field are joined by commas. */
+  /** The header values by lower-case name. The values of a repeated header are joined by commas. */
   readonly headers: ReadonlyMap<string, string>;
   /** The length of the body; null if it comes in chunks. */
   readonly bodyBytes: number | null;
@@ -53,12 +53,15 @@ export function parseHeaders(lines: string): HeaderFields {
   };
 }
 
-/** Whether a text is a host, or none, and maybe a port (RFC 3986, section 3.2). */
+/**
+ * Whether a text is a valid URL authority: a host, which may be empty, and an optional port (RFC
+ * 3986, section 3.2).
+ */
 export function isAuthority(text: string): boolean {
   return /^(?:[\w.~-]*|\[[\w.:~%-]+\])(?::\d*)?$/.test(text);
 }
 
-/** Returns the failure of a request that is not HTTP. */
+/** Returns the `invalid_argument` error for a request that is not valid HTTP. */
 export function malformed(reason: string): ApiError {
   return new ApiError("invalid_argument", reason);
 }
@@ -86,7 +89,7 @@ function bodyBytesOf(headers: ReadonlyMap<string, string>): number | null {
   return null;
 }
 
-/** Says what is wrong with the line at a position. */
+/** Returns the error message for the malformed header line that begins at `at`. */
 function reasonAt(lines: string, at: number): string {
   const end = lines.indexOf("\n", at);
   const line = lines.slice(at, end < 0 ? lines.length : end);
@@ -96,7 +99,7 @@ function reasonAt(lines: string, at: number): string {
   return "A header is not NAME: VALUE.";
 }
 
-/** Removes spaces and tabs at both ends; `trim` would remove other characters, too. */
+/** Removes spaces and tabs at both ends. `String.prototype.trim` would also remove other characters. */
 function trim(value: string): string {
   let start = 0;
   let end = value.length;
@@ -109,8 +112,11 @@ function isBlank(code: number): boolean {
   return code === 0x20 || code === 0x09;
 }
 
-/** The name is a token (RFC 9110, section 5.6.2); the value has no control character but the tab. */
+/**
+ * Matches one header line. The name is a token (RFC 9110, section 5.6.2), and the value has no
+ * control character but the tab.
+ */
 const FIELD = /([\w!#$%&'*+.^`|~-]+):([\t\x20-\x7e\x80-\xff]*)\r\n/y;
 
-/** Fields that servers read differently if they are there twice. */
+/** The headers that must not be repeated, because servers disagree on how to read duplicates. */
 const SINGLE: ReadonlySet<string> = new Set(["host", "content-length", "transfer-encoding"]);

@@ -6,11 +6,14 @@ import { malformed } from "./headers.ts";
 
 /** The received bytes that are still to be parsed. */
 export class Http1Input {
-  /** Holds them from `#at` to `#end`. */
+  /** The unparsed bytes are those from `#at` to `#end`. */
   #buffer = Buffer.alloc(0);
   #at = 0;
   #end = 0;
-  /** Bytes of an arriving text that were searched for its end: none is searched twice. */
+  /**
+   * How many bytes of an incomplete line or head were already searched for its end, so that none is
+   * searched twice.
+   */
   #searchedBytes = 0;
 
   /** Number of bytes that are still to be parsed. */
@@ -19,9 +22,10 @@ export class Http1Input {
   }
 
   /**
-   * Returns space for the next bytes of the connection. It overwrites those that were taken.
+   * Returns the buffer for the next socket read. That read may overwrite bytes that were returned
+   * earlier.
    *
-   * @param bufferBytes The size of the buffer, unless it still holds bytes.
+   * @param bufferBytes The size of the buffer. It is ignored while unparsed bytes remain.
    */
   space(bufferBytes: number): Uint8Array {
     if (this.sizeBytes === 0) {
@@ -37,22 +41,26 @@ export class Http1Input {
     return this.#end === 0 ? this.#buffer : this.#buffer.subarray(this.#end);
   }
 
-  /** Takes note of how many bytes were written into the space. */
+  /** Records how many bytes were read into the buffer from `space`. */
   received(sizeBytes: number): void {
     this.#end += sizeBytes;
   }
 
-  /** Takes as many bytes as there are, up to a limit. They are valid until the next call of `space`. */
+  /**
+   * Consumes up to `bytesMax` of the received bytes. The result is valid until the next call of
+   * `space`.
+   */
   takeBytes(bytesMax: number): Uint8Array {
     const { buffer, byteOffset } = this.#buffer;
     const sizeBytes = Math.min(this.sizeBytes, bytesMax);
     this.#at += sizeBytes;
-    // No Buffer, whose `slice` would copy nothing.
+    // Not a `Buffer`, because its `slice` does not copy, and callers rely on a copy.
     return new Uint8Array(buffer, byteOffset + this.#at - sizeBytes, sizeBytes);
   }
 
   /**
-   * Takes a line, or all lines up to the first empty one, with their ends; null if they have not arrived.
+   * Consumes one line, or all lines up to the first empty one, including the line ends. Returns
+   * null if they have not fully arrived.
    *
    * @throws {ApiError} if a line ends without a carriage return, or the text is too long
    */

@@ -7,9 +7,9 @@ import { BODY_READ_BYTES, Http1Body } from "./body.ts";
 import { type HeaderFields, isAuthority, malformed, parseHeaders } from "./headers.ts";
 import { Http1Input } from "./input.ts";
 
-/** A request, and how its response is to be sent. */
+/** A parsed HTTP/1.1 request, with the properties that decide how its response is sent. */
 export interface Http1Request extends HttpRequest {
-  /** The connection empties it after the response. */
+  /** The request body. The connection replaces it with an empty array after the response. */
   body: Uint8Array;
   /** Whether the response is sent without its body. */
   readonly isHead: boolean;
@@ -31,10 +31,16 @@ export class Http1Parser {
   #head: Head | null = null;
   /** The part of the body that has arrived, if it did not arrive with the head. */
   #body: Http1Body | null = null;
-  /** Whether the last space is in the body. A body may begin while a read into the input is pending. */
+  /**
+   * Whether `space` last returned the body's buffer instead of the input buffer. It must be
+   * remembered, since a body may begin while a read into the input buffer is pending.
+   */
   #readsIntoBody = false;
   #expectsContinue = false;
-  /** The headers of the last request as text, since most clients repeat them; null before the first. */
+  /**
+   * The header lines of the last request; null before the first. Most clients repeat them, so their
+   * parsed form is reused.
+   */
   #lines: string | null = null;
   #fields = parseHeaders("");
 
@@ -42,13 +48,13 @@ export class Http1Parser {
     this.#headerBytesMax = headerBytesMax;
   }
 
-  /** The part of a request that is arriving; null between two requests. */
+  /** Which part of an incomplete request is being received; null between two requests. */
   get arriving(): "head" | "body" | null {
     if (this.#head !== null) return "body";
     return this.#input.sizeBytes === 0 ? null : "head";
   }
 
-  /** The bytes that an arriving request has so far. */
+  /** The number of bytes received so far for the incomplete request. */
   get heldBytes(): number {
     const headBytes = this.#head === null ? 0 : this.#lines!.length + this.#head.query.length;
     return headBytes + this.#input.sizeBytes + (this.#body?.sizeBytes ?? 0);
@@ -61,14 +67,17 @@ export class Http1Parser {
     return isWaiting;
   }
 
-  /** Returns space for the next bytes of the connection. It overwrites the bodies of earlier requests. */
+  /**
+   * Returns the buffer for the next socket read. That read may overwrite the bodies of earlier
+   * requests.
+   */
   space(): Uint8Array {
     const inBody = this.#body?.space() ?? null;
     this.#readsIntoBody = inBody !== null;
     return inBody ?? this.#input.space(this.#body === null ? BUFFER_BYTES : BODY_READ_BYTES);
   }
 
-  /** Takes note of how many bytes were written into the space. */
+  /** Records how many bytes were read into the buffer from `space`. */
   received(sizeBytes: number): void {
     (this.#readsIntoBody ? this.#body! : this.#input).received(sizeBytes);
   }
@@ -89,13 +98,16 @@ export class Http1Parser {
     }
   }
 
-  /** Returns a request that the end of the connection has cut off, with its failure. */
+  /**
+   * Called at the end of the input. Returns the incomplete request with a `failure`, or null if
+   * there is none.
+   */
   cutOff(): Http1Request | null {
     if (this.arriving === null) return null;
     return this.#refused(new ApiError("invalid_body", "The request ended early."));
   }
 
-  /** Returns the bytes after the last request, and parses them no more. */
+  /** Removes and returns the unparsed bytes after the last request. */
   rest(): Uint8Array {
     return this.#input.takeBytes(Infinity);
   }
@@ -115,7 +127,8 @@ export class Http1Parser {
       this.#lines = lines;
     }
     const head = headOf(line, this.#fields);
-    // A client of HTTP/1.0 would take the 100 for the response, and one whose body has begun does not wait.
+    // An HTTP/1.0 client would mistake the 100 for the response, and a client that has begun its
+    // body is not waiting for one.
     this.#expectsContinue = this.#fields.expectsContinue && head.takesChunks &&
       this.#input.sizeBytes === 0;
     return head;
@@ -128,7 +141,7 @@ export class Http1Parser {
       const sizeBytesMax = bodyBytesMaxOf(this.#head!.path);
       if (bodyBytes !== null) {
         if (bodyBytes > sizeBytesMax) throw new ApiError("body_too_large");
-        // Most bodies arrive with their head, and are read where they are.
+        // Most bodies arrive together with their headers, and are used in place.
         if (bodyBytes <= this.#input.sizeBytes) return this.#input.takeBytes(bodyBytes);
       }
       this.#body = new Http1Body(bodyBytes, sizeBytesMax);
@@ -136,7 +149,10 @@ export class Http1Parser {
     return this.#body.read(this.#input);
   }
 
-  /** Returns the request with its failure. Where the next one would begin is unknown. */
+  /**
+   * Returns the current request with a `failure`. The connection cannot be kept alive, since it is
+   * unknown where the next request would begin.
+   */
   #refused(failure: ApiError): Http1Request {
     const head = this.#head ?? NO_HEAD;
     this.#head = this.#body = null;
@@ -146,9 +162,9 @@ export class Http1Parser {
 }
 
 /**
- * Converts request line and headers.
+ * Builds a request, still without its body, from the request line and the headers.
  *
- * @throws {ApiError} if they do not go together
+ * @throws {ApiError} if the two are inconsistent
  */
 function headOf([, name = "", target = "", minor]: RegExpExecArray, fields: HeaderFields): Head {
   const isOld = minor === "0";
@@ -198,8 +214,9 @@ function headersFor(
 }
 
 /**
- * Method, target and minor version. The target has no fragment. A CONNECT asks for no path, and other
- * servers see no request in what follows it.
+ * Matches a request line, and captures the method, the target and the minor version. The target may
+ * have no fragment. CONNECT is refused: it names no path, and other servers do not treat the bytes
+ * after it as a request.
  */
 const REQUEST_LINE = /^(?!CONNECT )([\w!#$%&'*+.^`|~-]+) ([!"$-~\x80-\xff]+) HTTP\/1\.(\d)$/;
 
@@ -223,5 +240,5 @@ const NO_HEAD: Head = {
 /** The beginning of a connection that speaks HTTP/2 without TLS (RFC 9113, section 3.4). */
 const HTTP2_PREFACE = "PRI * HTTP/2.0\r\n\r\n";
 
-/** Holds most requests whole. */
+/** The initial size of the input buffer, enough for most whole requests. */
 const BUFFER_BYTES = 4_096;

@@ -18,22 +18,25 @@ export interface ResponseOptions {
   readonly dateText: string;
 }
 
-/** The responses of a connection that are to be written together. */
+/** Collects the responses of a connection, so that several can be sent in one write. */
 export class ResponseWriter {
   /** Text is joined before it is encoded: a small response is one string. */
   #text = "";
   #parts: Uint8Array[] = [];
-  /** Holds the first response of each write, if that is small. */
+  /** A reusable buffer for the first response of each write, if that response is small. */
   #buffer: Uint8Array | undefined;
   /** The bodies and joined parts that are freed once they are written. */
   readonly #owned: Uint8Array[] = [];
 
-  /** Whether it holds so much that further responses are not worth waiting for. */
+  /** Whether so much is buffered that it should be written without waiting for further responses. */
   get isFull(): boolean {
     return sizeBytesOf(this.#parts) + this.#text.length > FULL_BYTES;
   }
 
-  /** Adds status line, headers and body; a stream's body is to follow. */
+  /**
+   * Adds the status line, the headers and the body of a response. If the body is a stream, the
+   * caller adds it later with `addBytes`.
+   */
   add(
     { status, headers, body }: HttpResponse,
     { isHead, takesChunks, keepsAlive, dateText }: ResponseOptions,
@@ -52,7 +55,7 @@ export class ResponseWriter {
         isHead ? "" : body
       }`;
     } else {
-      // A 204 and a 304 have no body whose length could be told.
+      // A 204 and a 304 have no body, and so get no `Content-Length`.
       const length = status === 204 || status === 304
         ? ""
         : `content-length: ${body?.length ?? 0}\r\n`;
@@ -63,7 +66,10 @@ export class ResponseWriter {
     }
   }
 
-  /** Adds the usual response without measuring its body or allocating bytes, and returns whether it did. */
+  /**
+   * The fast path for a small ASCII response: adds it without measuring the body or allocating
+   * bytes. Returns whether it applied.
+   */
   #maybeAddAscii(head: string, body: string): boolean {
     const text = `${head}content-length: ${body.length}\r\n\r\n${body}`;
     if (text.length > BUFFER_BYTES || this.#text !== "" || this.#parts.length > 0) return false;
@@ -108,15 +114,21 @@ export class ResponseWriter {
   }
 }
 
-/** A header of the last response, and that response's head up to it. */
+/**
+ * A header of the previous response, with the cached text of the status line and all headers up to
+ * this one.
+ */
 interface SentHeader {
   readonly name: string;
   readonly value: string;
-  /** Null until a second response has it. */
+  /** The cached text; null until a second response begins with the same status and headers. */
   head: string | null;
 }
 
-/** Most responses begin as the one before them, on whatever connection. */
+/**
+ * The status and headers of the previous response on any connection. Most responses begin the same
+ * way, so their text is reused.
+ */
 const last = { status: 0, headers: [] as SentHeader[] };
 
 /** Returns the status line and the headers. */
@@ -134,7 +146,8 @@ function headOf(status: number, headers: HttpResponse["headers"]): string {
     // `join` makes one string, where `+` makes a tree that each response would walk again.
     if (isSame) head = sent!.head ??= [head, name, ": ", value, "\r\n"].join("");
     else {
-      // Otherwise a value could end the head and begin another response.
+      // Prevents response splitting: a line break in a value could end the headers and begin
+      // another response.
       if (NOT_IN_A_VALUE.test(value)) {
         throw new TypeError(`Cannot send the header ${name}: ${value}`);
       }
@@ -148,19 +161,22 @@ function headOf(status: number, headers: HttpResponse["headers"]): string {
   return head;
 }
 
-/** Returns an empty part of a body, after which the next `sizeBytes` leave as one chunk. */
+/**
+ * Returns an empty marker for a body stream. It tells `ChunkFramer` to send the next `sizeBytes`
+ * bytes as one HTTP chunk.
+ */
 export function beginChunk(sizeBytes: number): Uint8Array {
   return Object.assign(new Uint8Array(), { chunkBytes: sizeBytes });
 }
 
 /** Frames the parts of a body in chunks (RFC 9112, section 7.1). */
 export class ChunkFramer {
-  /** The bytes that the open chunk lacks. */
+  /** How many bytes of the current HTTP chunk are still to come. */
   #leftBytes = 0;
 
   frame(part: Uint8Array & { readonly chunkBytes?: number }): Uint8Array {
     const sizeBytes = part.chunkBytes ?? part.length;
-    // An empty chunk would be the last.
+    // A chunk of size 0 would end the body.
     if (sizeBytes === 0) return part;
     const framed = [part];
     if (this.#leftBytes === 0) {

@@ -20,7 +20,10 @@ import {
   WIDE_WINDOW_BYTES,
 } from "./stream.ts";
 
-/** Splits the request into messages. The window opens as the handler takes them, which paces the client. */
+/**
+ * The HTTP/2 stream of one gRPC call. It splits the request into messages. The flow-control window
+ * reopens as the handler consumes them, which paces the client.
+ */
 export class CallStream extends Http2Stream implements GrpcStream {
   readonly path: string;
   readonly headers: ReadonlyMap<string, string>;
@@ -34,11 +37,17 @@ export class CallStream extends Http2Stream implements GrpcStream {
   #decoding: Reservation | null = null;
   #keepsOrder = false;
   readonly #headBytes: number;
-  /** Holds the unread bytes from `#start` to `#end`. Those before them belong to the handler. */
+  /**
+   * The receive buffer. The bytes from `#start` to `#end` are unread, and those before them belong
+   * to the handler.
+   */
   #bytes: Uint8Array = NO_BYTES;
   #start = 0;
   #end = 0;
-  /** The bytes that were read, less those that the window has got back. */
+  /**
+   * The consumed bytes that have not yet been credited to the client's flow-control window. It is
+   * negative after credit in advance.
+   */
   #owedBytes = 0;
   #isRequestEnded = false;
   /** Whether the client may send the rest of a refused message, which the connection discards. */
@@ -53,10 +62,12 @@ export class CallStream extends Http2Stream implements GrpcStream {
     super(owner, id);
     this.path = head.headers.get(":path") ?? "";
     this.headers = head.headers;
-    // An idle watch must not count among the clients that are disconnected for what they hold.
+    // Headers of ordinary size are not counted, so that a client with an idle watch is not
+    // disconnected for holding memory.
     this.#headBytes = head.sizeBytes > USUAL_HEAD_BYTES_MAX ? head.sizeBytes : 0;
     this.holdRequest(this.#headBytes);
-    // Other failures concern the host and the length of the body, which mean nothing to a call.
+    // The other failures of headers concern the host and the body's length, which do not matter to
+    // gRPC.
     if (head.failure?.code === "headers_too_large") this.failure = HEADERS_TOO_LARGE;
     owner.onRequest(this);
   }
@@ -143,13 +154,15 @@ export class CallStream extends Http2Stream implements GrpcStream {
     };
     this.owner.output.head(this.id, block, { isLast: true });
     this.failure = failure;
-    // The client is to send no more (RFC 9113, section 8.1).
+    // Unless the request has ended or is being discarded, tell the client to stop sending (RFC
+    // 9113, section 8.1).
     if (this.#isRequestEnded || this.#isDiscarding) this.close();
     else this.reset(ERROR.none);
   }
 
   evict(failure: GrpcError): void {
-    // Go reports any status or reset inside a message as Internal, and a closed connection as Unavailable.
+    // Go's client reports any status or reset inside a message as Internal, and a closed connection
+    // as Unavailable.
     if (this.isConnectionStalled) this.owner.terminate();
     else this.end(failure);
   }
@@ -175,14 +188,20 @@ export class CallStream extends Http2Stream implements GrpcStream {
     return this.#unreadBytes >= sizeBytes && this.failure === null;
   }
 
-  /** Lets the client finish a refused message. In Deno, a stream that is reset before then never closes. */
+  /**
+   * Throws `refusal`, but lets the client finish sending the refused message. In Deno's client, a
+   * stream that is reset before then never closes.
+   */
   #discard(sizeBytes: number, refusal: unknown): never {
     this.#isDiscarding = !this.isClosed && !this.#isRequestEnded && sizeBytes < WIDE_WINDOW_BYTES;
     if (this.#isDiscarding) this.widenWindow(WIDE_WINDOW_BYTES);
     throw refusal;
   }
 
-  /** Waits for the rest of a message. A large one first waits for room in the node's budget. */
+  /**
+   * Waits for the rest of a message. A large one first waits for a reservation in the node's memory
+   * budget.
+   */
   async #awaitMessage(wholeBytes: number): Promise<void> {
     const reservation = wholeBytes > UNRESERVED_BYTES ? this.owner.budget?.reserve() : undefined;
     this.receiveByMs = this.owner.clock.nowMs + this.owner.limits.requestMsMax;
@@ -200,7 +219,10 @@ export class CallStream extends Http2Stream implements GrpcStream {
     this.receiveByMs = Infinity;
   }
 
-  /** Waits for more bytes. The client may send until so many are unread, also if the window gets tight. */
+  /**
+   * Waits for more data. It grants enough flow-control credit for `sizeBytes` unread bytes, even if
+   * the connection shrinks the window to `TIGHT_WINDOW_BYTES`.
+   */
   #awaitData(sizeBytes: number): Promise<void> {
     if (this.failure !== null) throw this.failure;
     if (this.#isRequestEnded) throw CUT_OFF;
@@ -221,7 +243,10 @@ export class CallStream extends Http2Stream implements GrpcStream {
     this.#start = 0;
   }
 
-  /** Notes bytes that the stream no longer holds, and gives them back to the window. */
+  /**
+   * Marks bytes as consumed, and credits them to the client's flow-control window once enough have
+   * gathered.
+   */
   #consume(readBytes: number, paddingBytes: number): void {
     this.#start += readBytes;
     if (this.#unreadBytes === 0) {
@@ -246,7 +271,10 @@ function compressionFailure(headers: ReadonlyMap<string, string>): GrpcError {
     );
 }
 
-/** Encodes the message of a status. It is cut, so that the trailers fit in one frame. */
+/**
+ * Percent-encodes a status message for `grpc-message`. It is truncated, so that the trailers fit in
+ * one frame.
+ */
 function percentEncoded(message: string): string {
   return message.slice(0, MESSAGE_LENGTH_MAX).trim().toWellFormed()
     .replace(/[^ -$&-~]+/g, encodeURIComponent);

@@ -31,7 +31,10 @@ import type { ByteStream, Timer } from "../../host/host.ts";
 import { runSteps, type Steps } from "../../steps.ts";
 import { applySettings, settingsOf, WINDOW_BYTES_MAX } from "./settings.ts";
 
-/** Hands each frame to its stream, and bounds the work that one client causes. */
+/**
+ * Serves one HTTP/2 connection. It passes each frame to its stream, and bounds the work that the
+ * client can cause.
+ */
 export class Http2Connection implements Connection {
   readonly #socket: ByteStream;
   readonly #owner: StreamOwner;
@@ -40,22 +43,30 @@ export class Http2Connection implements Connection {
   readonly #streams = new Map<number, Http2Stream>();
   readonly #requests: RequestQueue;
   #lastId = 0;
-  /** The fields of the last request, which the next one may repeat. */
+  /**
+   * The header fields of the last request and their parsed form, which is reused if the next
+   * request repeats them.
+   */
   #last: { readonly fields: readonly Field[]; readonly head: RequestHead } | null = null;
   #reader: FrameReader | null = null;
-  /** The window of the connection. It bounds what a client sends before it learns of tight windows. */
+  /**
+   * The flow-control window of the connection. It bounds what a client can send before it learns
+   * that the windows of its streams have shrunk.
+   */
   readonly #windowBytes: number;
-  /** The bytes of bodies that the connection's window has not got back. */
+  /**
+   * The received body bytes that have not yet been credited to the connection's flow-control window.
+   */
   #receivedBytes = 0;
   /** Whether the connection has had a call of gRPC. */
   #hasCalls = false;
-  /** The time of the last read, and whether a ping has followed it. */
+  /** When the node last read bytes from the client, and whether it has sent a ping since. */
   #heardMs = 0;
   #isPinged = false;
   #state: "open" | "closing" | "ended" = "open";
   /** Whether the client has broken the protocol, so that no further frame is read. */
   #isBroken = false;
-  /** Null once the socket is closed. */
+  /** The timer that closes the socket after a graceful end; null once the socket is closed. */
   #linger: Timer | undefined | null;
   waitingSinceMs: number;
 
@@ -99,12 +110,15 @@ export class Http2Connection implements Connection {
     return firstMs;
   }
 
-  /** Whether the client's frames still count. */
+  /** Whether incoming frames are still processed instead of discarded. */
   get #isReading(): boolean {
     return this.#state !== "ended" && !this.#isBroken;
   }
 
-  /** A call may be silent for days, so only a ping tells that the machine of its client is gone. */
+  /**
+   * The time at which a silent gRPC client is pinged, or disconnected if it already was. A call may
+   * be silent for days, so only a ping reveals that the client's machine is gone.
+   */
   get #silentUntilMs(): number {
     if (!this.#hasCalls) return Infinity;
     const { idleMsMax, answerMsMax } = this.#owner.limits;
@@ -118,7 +132,7 @@ export class Http2Connection implements Connection {
    */
   async serve(received: Uint8Array): Promise<void> {
     const { headerBytesMax } = this.#owner.limits;
-    // Headers somewhat beyond the limit still get their 431.
+    // The reader allows four times the limit, so that headers somewhat beyond it still get a 431.
     const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
     this.#sendSettings(NARROW_WINDOW_BYTES);
     this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#windowBytes]);
@@ -150,7 +164,7 @@ export class Http2Connection implements Connection {
     }
     for (const stream of this.#streams.values()) {
       if (stream.deadlineMs >= nowMs) continue;
-      // Without room on the connection, no other response could leave either.
+      // The connection's flow-control window is used up, so no other response could be sent either.
       if (blocked.has(stream) && this.#output.windowBytes === 0) return this.terminate();
       stream.expire();
     }
@@ -170,15 +184,18 @@ export class Http2Connection implements Connection {
     this.#closeStreams();
   }
 
-  /** Closes all streams. Thousands of them are closed in slices. */
+  /**
+   * Closes all streams. If there are thousands, the work is spread over time slices of the scheduler.
+   */
   #closeStreams(): void {
     this.#requests.clear();
     void runSteps(closeAll(this.#streams.values()), this.#owner.host);
   }
 
   /**
-   * Sets the window of all streams. In a burst they are tight, so that the requests wait at the client. To
-   * close the connection's window instead would also stop the requests that are admitted.
+   * Adjusts the flow-control window of all streams to the memory that the connection holds. In a
+   * burst the windows shrink, so that requests wait at the client. Closing the connection's window
+   * instead would also stop the requests that are already admitted.
    */
   #fitWindows(): void {
     const { heldBytes, streamWindowBytes, budget } = this.#owner;
@@ -318,7 +335,10 @@ export class Http2Connection implements Connection {
     if (this.#streams.size === 0) void this.#end();
   }
 
-  /** Gives the client a moment to leave first: to close with bytes unread would destroy the last response. */
+  /**
+   * Ends the connection gracefully, and gives the client a short time to close first. Closing with
+   * unread input would destroy the last response.
+   */
   async #end(): Promise<void> {
     this.#state = "ended";
     await this.#output.flushed;
@@ -335,15 +355,21 @@ function* closeAll(streams: Iterable<Http2Stream>): Steps<void> {
   }
 }
 
-/** The work of closing a stream and ending its call. */
+/** The work units that the scheduler counts for closing a stream and ending its call. */
 const CLOSE_WORK = 32;
-/** Most open streams. Each watch of Deno KV holds one, and some of etcd's clients open one for each watch. */
+/**
+ * The maximum number of open streams per connection. Each Deno KV watch uses one, and some of
+ * etcd's clients open one for each watch.
+ */
 const STREAMS_MAX = 16_384;
-/** The number of connections whose windows together take all bytes that connections may hold. */
+/** A connection's flow-control window is the memory limit of all connections divided by this number. */
 const WINDOWS = 256;
 const WINDOW_BYTES_MIN = 131_072;
 const LARGE_RESPONSES_MAX = 4;
-/** At most a quarter of a window, since clients renew it when half is used. */
+/**
+ * The part of the client's connection window that streamed responses leave to others. It applies only
+ * if it is at most a quarter of that window, since clients replenish a window when half is used.
+ */
 const RESERVED_BYTES = 1_048_576;
 const UNREAD_BYTES_MAX = 524_288;
 const LINGER_MS = 500;

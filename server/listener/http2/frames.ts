@@ -39,7 +39,7 @@ export const HEAD_BYTES = 9;
 /** Most bytes of a frame's payload, in both directions. */
 export const PAYLOAD_BYTES_MAX = 16_384;
 
-/** The client has broken a rule, and its connection ends. */
+/** A protocol violation by the client, which ends its connection. */
 export class Http2Error extends Error {
   /** One of {@linkcode ERROR}. */
   readonly code: number;
@@ -50,12 +50,15 @@ export class Http2Error extends Error {
   }
 }
 
-/** A frame. That of headers has the whole block, and none has padding. */
+/**
+ * An HTTP/2 frame, without its padding. A HEADERS frame has the whole header block, including its
+ * continuations.
+ */
 export interface Frame {
   readonly type: number;
   readonly flags: number;
   readonly streamId: number;
-  /** Valid until the next read. */
+  /** The payload without padding. It is valid only until the next socket read. */
   readonly payload: Uint8Array;
   /** The size with padding, which flow control counts. */
   readonly sizeBytes: number;
@@ -84,12 +87,12 @@ export class FrameReader {
     this.#end = received.length;
   }
 
-  /** The size of a header block whose end has not arrived. */
+  /** The size of an incomplete header block that is waiting for its continuation. */
   get heldBytes(): number {
     return this.#block?.sizeBytes ?? 0;
   }
 
-  /** Returns the space for the next read. */
+  /** Returns the buffer for the next socket read. */
   space(): Uint8Array {
     this.#bytes.copyWithin(0, this.#start, this.#end);
     this.#end -= this.#start;
@@ -97,7 +100,7 @@ export class FrameReader {
     return this.#bytes.subarray(this.#end);
   }
 
-  /** Takes the bytes that were read into that space. */
+  /** Records how many bytes were read into the buffer from `space`. */
   received(sizeBytes: number): void {
     this.#end += sizeBytes;
   }
@@ -118,7 +121,7 @@ export class FrameReader {
       if (this.#block === null && (type !== FRAME.headers || isLast)) return frame;
       const block = this.#block ??= { first: frame, parts: [], sizeBytes: 0 };
       block.parts.push(payload.slice());
-      // Empty frames count, too, or a client could send them for ever.
+      // Each frame counts as at least 1 KiB, or a client could send empty continuations for ever.
       block.sizeBytes += Math.max(payload.length, 1_024);
       if (block.sizeBytes > this.#blockBytesMax) throw new Http2Error(ERROR.enhanceYourCalm);
       if (!isLast) continue;

@@ -5,7 +5,10 @@ import { bodyBytesMaxOf } from "../message.ts";
 import type { Field } from "./hpack.ts";
 import { isAuthority, malformed } from "../http1/headers.ts";
 
-/** The fields of a request by name, and its failure if HTTP/1.1 would refuse it, too. */
+/**
+ * The parsed headers of an HTTP/2 request. `failure` is set if they break a rule for which HTTP/1.1
+ * would refuse the request too.
+ */
 export interface RequestHead {
   readonly headers: ReadonlyMap<string, string>;
   readonly failure: ApiError | null;
@@ -13,10 +16,13 @@ export interface RequestHead {
   readonly sizeBytes: number;
 }
 
-/** A head up to this size may be kept for as long as its connection lasts. */
+/**
+ * Request headers up to this size count as ordinary, and may be kept for as long as their
+ * connection lasts.
+ */
 export const USUAL_HEAD_BYTES_MAX = 4_096;
 
-/** Returns the head of a request, or null if HTTP/2 forbids it. */
+/** Validates the header fields of a request, and returns them by name; null if HTTP/2 forbids them. */
 export function requestHeadOf(fields: readonly Field[], sizeBytesMax: number): RequestHead | null {
   const headers = new Map<string, string>();
   let sizeBytes = 0;

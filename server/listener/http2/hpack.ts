@@ -3,26 +3,31 @@
 import { ByteReader, type ByteWriter, toBinaryString } from "@raftkv/core/codec";
 import { decodeHuffman } from "./huffman.ts";
 
-/** A header field. */
 export interface Field {
   readonly name: string;
   readonly value: string;
-  /** Whether HTTP allows its characters. A field of the table is checked only once. */
+  /**
+   * Whether HTTP allows the characters of name and value. It is stored, so that a field in the
+   * HPACK table is checked only once.
+   */
   readonly isValid: boolean;
 }
 
-/** Decodes the header blocks of one connection, which must all pass it in order. */
+/** Decodes the HPACK header blocks of one connection. It must be given all of them, in order. */
 export class HpackDecoder {
   /** The dynamic table, newest first. */
   readonly #table: Field[] = [];
   #sizeBytes = 0;
   #sizeBytesMax = TABLE_BYTES_MAX;
 
-  /** The last block and its fields, if it is small and has left the table as it was. */
+  /**
+   * The last block and its decoded fields, if the block was small and did not change the dynamic table.
+   */
   #last: { readonly block: string; readonly fields: readonly Field[] } | null = null;
 
   /**
-   * Decodes a block. Many clients repeat their last one, and get the same list again.
+   * Decodes a header block. Many clients repeat their last block, for which the same array is
+   * returned again.
    *
    * @throws {DecodeError} if the block is malformed; the connection cannot go on then
    */
@@ -73,8 +78,9 @@ export class HpackDecoder {
 }
 
 /**
- * Encodes the header blocks of one connection, which must all be sent in order. The first value of each
- * name enters the dynamic table and stays there: most fields of a response are those of the last one.
+ * Encodes the HPACK header blocks of one connection, which must all be sent in order. The first
+ * value of each header name enters the dynamic table and stays there, since most headers of a
+ * response repeat those of the last one.
  */
 export class HpackEncoder {
   /** The value of each name in the table, and the number of fields that were added before it. */
@@ -82,7 +88,10 @@ export class HpackEncoder {
   #roomBytes = TABLE_BYTES_MAX;
   #mustClear = false;
 
-  /** Takes the size that the other side allows for the table. A smaller table than usual is not used. */
+  /**
+   * Applies the client's limit on the size of the dynamic table. If that is below the default, the
+   * encoder stops using the table.
+   */
   limitTable(sizeBytes: number): void {
     if (sizeBytes >= TABLE_BYTES_MAX) return;
     this.#table.clear();
@@ -163,7 +172,10 @@ function sizeOf({ name, value }: Pick<Field, "name" | "value">): number {
   return name.length + value.length + 32;
 }
 
-/** Sets the size of the table to 0, which fits whatever size the client has asked for. */
+/**
+ * The HPACK instruction that sets the dynamic table's size to 0, which satisfies any limit of the
+ * client.
+ */
 const NO_TABLE = 0x20;
 const STATUS_200_INDEX = 8;
 const INDEXED_BYTES_MAX = 256;

@@ -21,7 +21,7 @@ export function decodeHuffman(bytes: Uint8Array): string | null {
 
 const END_OF_STRING = 256;
 
-/** The bits of each symbol's code. */
+/** The length in bits of each symbol's Huffman code. */
 // deno-fmt-ignore
 const LENGTHS = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28,
@@ -36,7 +36,7 @@ const LENGTHS = [
   25, 24, 24, 26, 23, 26, 27, 26, 26, 27, 27, 27, 27, 27, 28, 27, 27, 27, 27, 27, 26, 30,
 ];
 
-/** For each length its symbols, whose codes count up from `first`. */
+/** For each code length, the symbols of that length. Their codes count up from `first`. */
 const BY_LENGTH: { readonly first: number; readonly symbols: readonly number[] }[] = [];
 for (let length = 0, first = 0; length <= 30; length++) {
   const symbols = [...LENGTHS.keys()].filter((symbol) => LENGTHS[symbol] === length);

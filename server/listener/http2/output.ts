@@ -1,4 +1,4 @@
-// Sends the frames of an HTTP/2 connection. Those of one turn leave in one write.
+// Sends the frames of an HTTP/2 connection. The frames of one event-loop turn go out in one write.
 
 import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";
@@ -16,29 +16,43 @@ interface HeaderBlock {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** The frames on their way to a client. */
+/**
+ * Buffers and writes the outgoing frames of one HTTP/2 connection, and tracks the client's
+ * flow-control windows.
+ */
 export class Http2Output {
-  /** The state of the header blocks that were sent. */
+  /** Encodes the headers of this connection's responses. */
   readonly hpack: HpackEncoder = new HpackEncoder();
   readonly #socket: ByteStream;
   readonly #clock: CoarseClock;
   readonly #onWritten: () => void;
   #filling = new ByteWriter(FIRST_BYTES);
   #spare = new ByteWriter(FIRST_BYTES);
-  /** The callbacks of the next ping, and of those that are on their way, oldest first. */
+  /**
+   * The `confirm` callbacks that wait for the next ping, and those of each ping in flight, oldest
+   * first.
+   */
   #unpinged: (() => void)[] = [];
   readonly #pinged: (readonly (() => void)[])[] = [];
-  /** The scheduler whose turn must end before the write after the next one; null if that need not wait. */
+  /**
+   * Set by `gather`. After the next write, further frames then wait for the end of the event-loop turn.
+   */
   #gathering: Scheduler | null = null;
-  /** Ends when all frames are written; null if they are. */
+  /** Resolves when all buffered frames are written; null if there are none. */
   flushed: Promise<void> | null = null;
-  /** The time at which the present write began; infinite between two. */
+  /** When the current socket write began; `Infinity` between two writes. */
   writingSinceMs = Infinity;
-  /** The bytes of bodies that the client allows on the connection (section 6.9). */
+  /**
+   * The client's flow-control window for the connection: how many body bytes may still be sent (RFC
+   * 9113, section 6.9).
+   */
   windowBytes = 65_535;
-  /** The same for a new stream. */
+  /** The client's initial flow-control window for each stream. */
   streamWindowBytes = 65_535;
-  /** The part of the connection's window that streamed responses leave to others: a watch may never be read. */
+  /**
+   * The part of the connection's flow-control window that streamed responses must leave to others,
+   * since a client may never read a watch.
+   */
   reservedBytes = 0;
 
   constructor(
@@ -55,7 +69,7 @@ export class Http2Output {
     return this.#filling.sizeBytes;
   }
 
-  /** Sends a frame. */
+  /** Queues a frame, and schedules a write. */
   frame({ type, flags, streamId }: FrameHead, payload: Uint8Array): void {
     const writer = this.#filling = withRoom(this.#filling, HEAD_BYTES + payload.length);
     writeU32(writer, payload.length << 8 | type);
@@ -77,7 +91,7 @@ export class Http2Output {
     this.frame({ ...head, flags: 0 }, scratch.peek(0));
   }
 
-  /** Sends the head of a response, or without a status its trailers. */
+  /** Sends the headers of a response, or its trailers if `status` is null. */
   head(
     streamId: number,
     { status, headers }: HeaderBlock,
@@ -94,19 +108,25 @@ export class Http2Output {
     }
   }
 
-  /** Calls back when the client has read the frames of this turn: it answers a ping that follows them. */
+  /**
+   * Calls back once the client has read the frames queued so far. The proof is its response to a
+   * ping that follows them.
+   */
   confirm(onRead: () => void): void {
     this.#unpinged.push(onRead);
   }
 
-  /** Asks the client for a sign of life. */
+  /**
+   * Sends a PING frame. Its acknowledgement runs the `confirm` callbacks that were added since the
+   * last ping.
+   */
   ping(): void {
     this.control({ type: FRAME.ping, streamId: 0 }, [0, 0]);
     this.#pinged.push(this.#unpinged);
     this.#unpinged = [];
   }
 
-  /** Takes the response to the oldest ping. */
+  /** Handles the acknowledgement of the oldest ping in flight. */
   onPong(): void {
     for (const onRead of this.#pinged.shift() ?? []) onRead();
   }
@@ -139,6 +159,6 @@ function writeU32(writer: ByteWriter, value: number): void {
   for (let shift = 24; shift >= 0; shift -= 8) writer.u8(value >>> shift & 255);
 }
 
-/** The first size of each of the two buffers. A connection keeps them while they are small. */
+/** The initial size of each of the two write buffers. A connection reuses them while they are small. */
 const FIRST_BYTES = 1_024;
 const scratch = new ByteWriter(1_024);

@@ -18,9 +18,12 @@ import type { Http2Stream } from "./stream.ts";
 interface Queue {
   /** The time of arrival of each waiting request. */
   readonly waiting: Map<Http2Stream, number>;
-  /** The time since which it has not been empty. */
+  /** Since when the queue has been continuously non-empty. */
   sinceMs: number;
-  /** A handler whose client has reset its stream is not free yet. */
+  /**
+   * How many more handlers may run. A handler counts until it ends, even if the client has reset
+   * its stream.
+   */
   freeHandlers: number;
   isAwaitingAdmission: boolean;
 }
@@ -30,9 +33,12 @@ export class RequestQueue {
   readonly #options: Pick<ConnectionOptions, "host" | "admit">;
   readonly #usual = queueWith(HANDLERS_MAX);
   readonly #urgent = queueWith(URGENT_HANDLERS_MAX);
-  /** The grants and revocations of leases that have not begun. No renewal overtakes them. */
+  /**
+   * The lease requests, such as grants and revocations, that have not started yet. While there are
+   * any, no renewal may skip the queue.
+   */
   readonly #ofLeases = new Set<Http2Stream>();
-  /** The time of the requests that have arrived since the last `dispatch`; null without any. */
+  /** The arrival time that all requests since the last `dispatch` share; null if there are none. */
   #arrivalMs: number | null = null;
 
   constructor(options: Pick<ConnectionOptions, "host" | "admit">) {
@@ -64,8 +70,8 @@ export class RequestQueue {
 
   /** Starts the handlers of the waiting requests, now or once they are admitted. */
   dispatch(): void {
-    // One probe or renewal is admitted with the read that brought it. If it asked again, it would
-    // wait behind all new watches.
+    // One probe or renewal starts at once, since the socket read that brought it was already
+    // admitted. If it asked for admission again, it would wait behind all new watches.
     const urgent = this.#urgent;
     if (!urgent.isAwaitingAdmission && startableIn(urgent) > 0) this.#start(urgent, 1);
     this.#serve(urgent);

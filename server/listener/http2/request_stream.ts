@@ -25,7 +25,9 @@ export class RequestStream extends Http2Stream {
   readonly #head: RequestHead;
   #failure: ApiError | null = null;
   #body: ByteWriter | null = null;
-  /** The bytes that have used the window. */
+  /**
+   * The received body bytes, including padding, which count against the stream's flow-control window.
+   */
   #receivedBytes = 0;
   #isRequestEnded = false;
   #response: "none" | "begun" | "ended" = "none";
@@ -34,7 +36,7 @@ export class RequestStream extends Http2Stream {
   #onLeft: () => void = IGNORE;
   #onResponded: () => void = IGNORE;
   #isAdmitting = false;
-  /** The share of the body in the connection's admitted bytes. */
+  /** How many bytes of the connection's `admittedBodies` this request holds. */
   #admittedBytes = 0;
   #reservation: Reservation | undefined;
 
@@ -61,7 +63,7 @@ export class RequestStream extends Http2Stream {
     if (bodyBytes > bodyBytesMaxOf(this.#head.headers.get(":path") ?? "")) {
       return this.#arrive(new ApiError("body_too_large"));
     }
-    // A client may repeat a request that is refused so.
+    // REFUSED_STREAM tells the client that it may safely retry the request.
     if (this.owner.heldBytes > heldBytesMaxOf(this.owner.budget) / 2) {
       return this.reset(ERROR.refusedStream);
     }
@@ -90,7 +92,10 @@ export class RequestStream extends Http2Stream {
     else this.reset(ERROR.protocol);
   }
 
-  /** Handles the request. Ends when the response is sent or, if that is a stream, has begun. */
+  /**
+   * Handles the request. Resolves when the response has been sent or, if its body is a stream, has
+   * begun.
+   */
   async respond(): Promise<void> {
     try {
       const response = await this.owner.handle(this.#request());
@@ -114,7 +119,9 @@ export class RequestStream extends Http2Stream {
       }
       if (isHead) this.onSent();
       else if (isStream) {
-        // Watches that are not read must not hold up a response in pieces, nor that a small one.
+        // Endless streams leave the whole reserve of the connection's window unused, and finite
+        // ones half of it. So unread watches cannot block a large response, nor a large response a
+        // small one.
         this.reserveShare = response.isEndless === false ? 0.5 : 1;
         this.#sendStream(body).catch(() => this.reset(ERROR.internal));
       } else {
@@ -146,11 +153,15 @@ export class RequestStream extends Http2Stream {
   protected override onSent(): void {
     this.#response = "ended";
     if (this.#isRequestEnded) return this.close();
-    // Many clients read the refusal of a body only after they have sent it all.
+    // Keep the stream open for a while: many clients read an error only after they have sent the
+    // whole body.
     this.receiveByMs = this.owner.clock.nowMs + this.owner.limits.headersMsMax;
   }
 
-  /** Lets the client send the rest of the body, once the connection and the node have room for it. */
+  /**
+   * Opens the flow-control window for the rest of the body, once the connection and the node have
+   * memory for it.
+   */
   async #admit(): Promise<void> {
     const { headers } = this.#head;
     const { admittedBodies, budget } = this.owner;
@@ -163,7 +174,7 @@ export class RequestStream extends Http2Stream {
     if (!this.isClosed) this.widenWindow(WIDE_WINDOW_BYTES);
   }
 
-  /** Gives back the admitted bytes beyond a size. */
+  /** Releases this request's share of `admittedBodies` down to `bytesMax`. */
   #keepAdmitted(bytesMax: number): void {
     if (this.#admittedBytes <= bytesMax) return;
     this.owner.admittedBodies.release(this.#admittedBytes - bytesMax);
@@ -228,7 +239,10 @@ export class RequestStream extends Http2Stream {
   }
 }
 
-/** Encodes a body. A small one is valid until the next call. */
+/**
+ * Encodes a response body as UTF-8. A small one is in a shared buffer, and valid only until the
+ * next call.
+ */
 function bytesOf(text: string): Uint8Array {
   if (3 * text.length > scratch.length) return Buffer.from(text);
   return scratch.subarray(0, encoder.encodeInto(text, scratch).written);

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { ERROR, Http2Error, PAYLOAD_BYTES_MAX, u32At } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 
-/** The largest window. */
+/** The largest flow-control window that HTTP/2 allows. */
 export const WINDOW_BYTES_MAX = 0x7fff_ffff;
 
 /** Returns the payload of the node's settings. */
@@ -23,7 +23,7 @@ export function settingsOf(
 }
 
 /**
- * Applies the settings of a client to the frames that it gets.
+ * Applies a client's SETTINGS frame to the output of its connection.
  *
  * @throws {Http2Error} if a value is invalid
  */

@@ -6,63 +6,83 @@ import type { Semaphore, Wait } from "../../flow/mod.ts";
 import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 
-/** The connection, as its streams see it. */
+/** The state and callbacks of an HTTP/2 connection that its streams share. */
 export interface StreamOwner extends ConnectionOptions {
   readonly output: Http2Output;
-  /** The streams that have bytes for which the client or the socket has no room. */
+  /** The streams with response bytes that wait for flow control, or for the socket to drain. */
   readonly blocked: Set<Http2Stream>;
-  /** The permits for large responses, each held until it is sent. */
+  /** Limits the connection's concurrent large responses. Each holds a permit until it is sent. */
   readonly largeResponses: Semaphore;
-  /** The bytes of bodies that were let in through a narrow window, each held until its response. */
+  /**
+   * Limits the total size of the request bodies that may exceed the initial flow-control window.
+   * Each holds its share until it has a response.
+   */
   readonly admittedBodies: Semaphore;
-  /** Lets one write at a time be decoded, so that no small one overtakes a large one. */
+  /**
+   * Lets only one write request be decoded at a time, so that a small one cannot overtake a large one.
+   */
   readonly decoding: Semaphore;
-  /** The window with which a stream begins. */
+  /** The initial flow-control window that the node currently grants each stream. */
   streamWindowBytes: number;
-  /** The size of the requests and of the unsent responses. */
+  /** The total size of the requests and unsent responses that the streams hold in memory. */
   heldBytes: number;
-  /** Takes a stream that is ready for its handler, to call its `respond`. */
+  /** Queues a stream whose request is ready for a handler. The queue calls its `respond` later. */
   readonly onRequest: (stream: Http2Stream) => void;
   readonly onClosed: (stream: Http2Stream) => void;
   /** Closes the connection at once. */
   readonly terminate: () => void;
 }
 
-/** The window of a stream, until the stream asks for more. */
+/** The normal flow-control window of a request stream, until the stream widens it. */
 export const NARROW_WINDOW_BYTES = 65_536;
 
-/** The window of a stream while its connection holds much. A longer request waits for admission. */
+/**
+ * The flow-control window of a request stream while its connection holds much memory. A longer
+ * request waits for admission.
+ */
 export const TIGHT_WINDOW_BYTES = 256;
 
-/** The window of a body that is admitted. Limits on bodies bound the memory, not this. */
+/**
+ * The flow-control window of a request body that has been admitted. Memory is bounded by the limits
+ * on bodies, not by this window.
+ */
 export const WIDE_WINDOW_BYTES = 67_108_864;
 
 /** A stream copies a body up to this size if it must wait, so that its sender may reuse the memory. */
 export const COPIED_BYTES_MAX = 8_192;
 
-/** The memory of small requests. */
+/** The allocator for the buffers of small requests. */
 export const requestSlab: ByteSlab = new ByteSlab();
 
-/** Sends a body no faster than the client takes it. A subclass reads the request and makes the response. */
+/**
+ * The base class of HTTP/2 streams. It sends the response body no faster than flow control allows.
+ * A subclass reads the request and creates the response.
+ */
 export abstract class Http2Stream {
   readonly id: number;
   protected readonly owner: StreamOwner;
   protected isClosed = false;
-  /** The share of the connection's reserved window that the body leaves to others, since it may never be read. */
+  /**
+   * The fraction of the connection's `reservedBytes` that this response must leave unused, since
+   * its client may never read it.
+   */
   protected reserveShare = 0;
   /** The time by which more of the request must have arrived. */
   protected receiveByMs = Infinity;
   #sendByMs = Infinity;
   #requestBytes = 0;
-  /** The bytes that wait for room, and whether the response ends with them. */
+  /** The response bytes that flow control has held back, and whether they are the last. */
   #unsent: Uint8Array = NO_BYTES;
   #isLast = false;
   #blockedBytes = 0;
-  /** Ends a wait for the client. */
+  /** Resolves the promise that `wait` has returned. */
   #wake: () => void = IGNORE;
-  /** The client's additions to the stream's window, less the bytes sent. */
+  /** The flow-control credit that the client has added for this stream, less the bytes sent. */
   creditBytes = 0;
-  /** Whether it is a probe or a renewal that goes before the other requests of its connection. */
+  /**
+   * Whether this is a health probe or a lease renewal that skips ahead of the connection's other
+   * requests.
+   */
   overtakes = false;
 
   constructor(owner: StreamOwner, id: number) {
@@ -73,27 +93,32 @@ export abstract class Http2Stream {
   /** The path of the request, perhaps with its query. */
   abstract readonly path: string;
 
-  /** Takes a part of the request. */
+  /** Handles a DATA frame of the request. */
   abstract onData(frame: Frame): void;
 
-  /** Takes the end of the request. */
+  /** Called when the client has ended its side of the stream. */
   abstract onEnd(): void;
 
   /** Called when the connection has made the windows of all streams smaller. */
   onNarrowed(): void {}
 
-  /** Handles the request. Ends when the connection's handler is free for another one. */
+  /**
+   * Handles the request. Resolves when it no longer counts against the connection's limit of handlers.
+   */
   abstract respond(waited: Wait): Promise<void>;
 
-  /** Ends a wait for the client that has lasted too long. */
+  /** Called when `deadlineMs` has passed, because the client sends or reads too slowly. */
   abstract expire(): void;
 
-  /** Stands for the connection. */
+  /** An object that identifies the stream's connection. */
   get connection(): object {
     return this.owner;
   }
 
-  /** Whether the stream waits for room on the connection, so that no other response could leave either. */
+  /**
+   * Whether the stream is blocked by the connection's flow-control window or its full write buffer,
+   * so that no other response could be sent either.
+   */
   protected get isConnectionStalled(): boolean {
     const { output, blocked } = this.owner;
     return blocked.has(this) && (output.windowBytes === 0 || output.sizeBytes > WRITE_BYTES);
@@ -104,7 +129,10 @@ export abstract class Http2Stream {
     return Math.min(this.receiveByMs, this.#sendByMs);
   }
 
-  /** Sends as many bytes as there is room for. Returns whether those were all. */
+  /**
+   * Sends as many of the unsent bytes as flow control and the write buffer allow. Returns whether
+   * it sent all.
+   */
   pump(): boolean {
     const { output, blocked } = this.owner;
     do {
@@ -135,13 +163,13 @@ export abstract class Http2Stream {
     return true;
   }
 
-  /** Ends the stream, and tells the client why. */
+  /** Closes the stream, and sends the client RST_STREAM with an error code. */
   reset(code: number): void {
     if (!this.isClosed) this.owner.output.control({ type: FRAME.reset, streamId: this.id }, [code]);
     this.close();
   }
 
-  /** Ends the stream. */
+  /** Closes the stream and releases its memory, without sending a frame. */
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
@@ -152,10 +180,13 @@ export abstract class Http2Stream {
     this.owner.onClosed(this);
   }
 
-  /** Called when the last bytes have left. */
+  /** Called when the last bytes of the response have been passed to the connection's output. */
   protected onSent(): void {}
 
-  /** Sends bytes of the body. Returns null if there was room for all, and else a promise for their end. */
+  /**
+   * Sends bytes of the response body. Returns null if all could be sent at once, and else a promise
+   * that resolves when they are sent or the stream closes.
+   */
   protected sendBody(bytes: Uint8Array, isLast: boolean): Promise<void> | null {
     this.#unsent = bytes;
     this.#isLast = isLast;
@@ -166,7 +197,7 @@ export abstract class Http2Stream {
     return this.wait();
   }
 
-  /** Lets the client send more. */
+  /** Sends WINDOW_UPDATE, which lets the client send `sizeBytes` more on this stream. */
   protected widenWindow(sizeBytes: number): void {
     this.owner.output.control({ type: FRAME.windowUpdate, streamId: this.id }, [sizeBytes]);
   }
@@ -177,13 +208,13 @@ export abstract class Http2Stream {
     return new Promise((resolve) => this.#wake = resolve);
   }
 
-  /** Ends that wait. */
+  /** Resolves the promise of `wait`, and clears its deadline. */
   protected resume(): void {
     this.#sendByMs = Infinity;
     this.#wake();
   }
 
-  /** Sets the size of what the stream holds of the request. */
+  /** Records how many bytes of the request the stream holds, for the connection's memory accounting. */
   protected holdRequest(sizeBytes: number): void {
     this.owner.heldBytes += sizeBytes - this.#requestBytes;
     this.#requestBytes = sizeBytes;
@@ -195,7 +226,7 @@ export abstract class Http2Stream {
   }
 }
 
-/** Bodies wait while a write has this size. */
+/** Response bodies wait while the connection's write buffer holds more than this. */
 const WRITE_BYTES = 131_072;
 const NO_BYTES = new Uint8Array();
 const IGNORE = () => {};
