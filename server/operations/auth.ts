@@ -53,16 +53,16 @@ function listOf<T>(item: z.ZodType<T>, max: number) {
   return z.array(item, list).max(max, list).transform((items) => [...new Set(items)]);
 }
 
-/** Returns the settings and the caller's token. */
+/** Returns whether authentication and auditing are on, and describes the caller's token. */
 export const auth = operation("auth", {
   fields: { timeout },
   call: (request) => readCall(request, { kind: "token" }, (_, context) => authResponse(context)),
 });
 
-/** Gives a WebSocket its token. */
+/** The WebSocket message that sets the token for the socket's further requests. */
 export const authenticate = messageSchema("authenticate", { token: text });
 
-/** Turns tokens or the audit on or off. */
+/** Turns authentication by tokens, or auditing, on or off. */
 export const configureAuth = operation("configureAuth", {
   fields: {
     timeout,
@@ -86,7 +86,7 @@ export const configureAuth = operation("configureAuth", {
           "A node with --root-token-file always requires tokens.",
         );
       }
-      // A cluster that has never used either keeps its format.
+      // A cluster that has never used tokens or auditing writes nothing, and so keeps its data format.
       const isNeedless = !guard.auth.isUsed && !enabled && !audit;
       return isNeedless ? jsonResponse({ revision: service.events.revision }) : null;
     },
@@ -175,7 +175,10 @@ export const createToken = operation("createToken", {
   },
 });
 
-/** Creates the token of a certificate. */
+/**
+ * Creates a token for the clients whose TLS certificate has a given common name. Such a token has
+ * no secret.
+ */
 export const bindCertificate = operation("bindCertificate", {
   fields: {
     ...NEW_TOKEN,
@@ -202,7 +205,7 @@ export const revokeToken = operation("revokeToken", {
 /** Streams the audit log. */
 export const auditLog = requestSchema("auditLog", { fields: { timeout } });
 
-/** Returns the author of a key. */
+/** Returns the revision of a key's last change, and who made it if the audit has recorded that. */
 export const lastChange = operation("lastChange", {
   fields: { key, timeout },
   failures: ["key_not_found"],

@@ -7,21 +7,24 @@ import { type BackupHeader, encodeBackup } from "@raftkv/storage/backup";
 import type { CaptureOptions, Services, ServingNode } from "../service/services.ts";
 import { execute } from "../service/calls/service_call.ts";
 
-/** A backup that is still to be encoded. */
+/** A captured state whose backup file is encoded as it is read. */
 export interface OnlineBackup {
   readonly header: BackupHeader;
-  /** The bytes of its file. */
+  /** The bytes of the backup file, in chunks. */
   readonly pieces: Iterator<Uint8Array> & Iterable<Uint8Array>;
-  /** Returns the failure of a caller that has lost its right meanwhile. */
+  /**
+   * Checks the caller's permission again. Returns the failure if it has been lost meanwhile, and
+   * else null.
+   */
   readonly check: () => ApiError | null;
 }
 
 const NEEDS = { kind: "right", right: "snapshots" } as const;
 
 /**
- * Captures the state for a caller that may have it.
+ * Checks the caller's permission, and captures the state for a backup.
  *
- * @throws {ApiError} if the caller may not, or the read fails
+ * @throws {ApiError} if the caller lacks the right `snapshots`, or the read fails
  */
 export async function beginBackup(
   { service, admin }: Pick<Services<ServingNode>, "service" | "admin">,
@@ -37,7 +40,8 @@ export async function beginBackup(
     respond: () => admin.capture(options),
   }, caller);
   const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
-  // The history stays out: only the schedule needs it, and older clients cannot read it.
+  // The log history of the snapshot point is left out: only scheduled backups need it, and older
+  // clients cannot read it.
   const point = { last, configuration };
   const taken = { identity, takenAtMs: service.host.clock.dateMs(), revision, point };
   const header: BackupHeader = isStale ? { ...taken, isStale } : taken;

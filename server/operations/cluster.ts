@@ -5,7 +5,10 @@ import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { choice, timeout } from "./fields.ts";
 import { clusterOperation, requestSchema } from "./operation.ts";
 
-/** Shorter than for a write: a person waits for the response, also if a member is down. */
+/**
+ * The default timeout of a status request. It is shorter than for a write, since a person waits for
+ * the response, even if a member is down.
+ */
 const STATUS_TIMEOUT_MS_DEFAULT = 1_000;
 
 /** Returns the status of every member. */
@@ -22,7 +25,7 @@ export const status = clusterOperation("status", {
   }),
 });
 
-/** Has the members compare their contents. */
+/** Makes all members compare the contents of their state machines now. */
 export const comparison = clusterOperation("comparison", {
   fields: { timeout },
   failures: ["members_outdated"],
@@ -62,7 +65,7 @@ export const readyz = requestSchema("readyz", { fields: {} });
 /** Returns the metrics. */
 export const metrics = requestSchema("metrics", { fields: {} });
 
-/** Returns the whole state. */
+/** Downloads the whole state as a backup file. */
 export const snapshot = requestSchema("snapshot", {
   fields: {
     timeout,

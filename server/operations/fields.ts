@@ -17,12 +17,18 @@ const TIMEOUT_MS_MAX = 60_000;
 /** The longest time to live, in seconds. */
 const TTL_SECONDS_MAX: number = LIMITS.leaseTtlMsMax / 1_000;
 
-/** Creates the error of a schema from the rule that the field breaks. */
+/**
+ * Returns the zod option that sets a schema's error message: `text`, or "is missing" if the field
+ * is absent.
+ */
 export function rule(text: string): { readonly error: (issue: { input?: unknown }) => string } {
   return { error: ({ input }) => input === undefined ? "is missing" : text };
 }
 
-/** Refuses a value within a transform. The default code depends on the field's location. */
+/**
+ * Reports a validation error from inside a zod transform. Without `code`, the failure code depends
+ * on where in the request the field is.
+ */
 export function refuse(
   context: z.core.$RefinementCtx,
   text: string,
@@ -66,7 +72,8 @@ export function integer(
   max = Number.MAX_SAFE_INTEGER,
   { unit }: { readonly unit?: string } = {},
 ): z.ZodType<number> {
-  // Each part has the rule, since a union reports the error of the closest part.
+  // Every alternative gets the same message, since a union reports the error of the closest
+  // alternative.
   const whole = rule(`must be an integer from ${min} to ${max}${unit ? `, in ${unit}` : ""}`);
   const isWithin = (value: number) => Number.isSafeInteger(value) && value >= min && value <= max;
   const digits = z.string(whole).regex(/^\d{1,16}$/, whole).transform(Number)
@@ -87,7 +94,7 @@ export const int64: z.ZodType<bigint> = z.unknown().transform((given, context) =
     : refuse(context, "must be a 64-bit integer, as a number or a string");
 }).meta({ override: { type: ["integer", "string"], format: "int64", pattern: "^-?\\d{1,19}$" } });
 
-/** A boolean. */
+/** The schema of a boolean field. */
 export const flag: z.ZodType<boolean, boolean> = z.boolean(
   rule("must be true or false, in lower case and without quotes"),
 );
@@ -141,16 +148,16 @@ const explain: z.ZodType<boolean | undefined> = z.union([
   override: { type: "boolean" },
 });
 
-/** The fields of every call. */
+/** The schemas of the fields that reads and writes share: `timeout` and `explain`. */
 export const CALL = { timeout, explain };
 
-/** The values of these fields. */
+/** The parsed values of the fields in `CALL`. */
 export interface CallFields {
   readonly timeout?: number | undefined;
   readonly explain?: boolean | undefined;
 }
 
-/** Converts these fields into the options of a call. */
+/** Converts the fields `timeout` and `explain` into the options of a call, with their defaults. */
 export function callOf(
   { timeout, explain = false }: CallFields,
 ): Required<Pick<CallOptions, "timeoutMs" | "explain">> {

@@ -14,10 +14,10 @@ import type { ServiceResponse } from "../service/calls/service_call.ts";
 import { refuse } from "./fields.ts";
 
 /**
- * `<session>/<sequence>`, or a name that the client chose. A key that begins with a number and a
- * slash must be a valid session reference: to accept a misspelt one as a name would promise less
- * than the client expects. The name may be in quotes (RFC 9651, §3.3.3), as some libraries send it,
- * and is then never a session reference.
+ * The schema of an idempotency key: `<session>/<sequence>`, or a name that the client chose. A key
+ * that begins with a number and a slash must be a valid session reference, since treating a
+ * misspelt one as a name would give a weaker guarantee than the client expects. A name may be in
+ * quotes (RFC 9651, §3.3.3), as some libraries send it, and is then never a session reference.
  */
 export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().transform(
   (given, context): RequestKey => {
@@ -36,7 +36,10 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
     "first response. `<session>/<sequence>`, or any name of 1 to 255 visible ASCII characters.",
 });
 
-/** Returns the field of a command for an idempotency key. */
+/**
+ * Returns `{ once }` to spread into a command if the request has an idempotency key, and else an
+ * empty object.
+ */
 export function requestKeyOf(
   { idempotencyKey }: { readonly idempotencyKey?: RequestKey | undefined },
 ): { readonly once?: RequestKey } {

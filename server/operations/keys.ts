@@ -39,7 +39,7 @@ export const RANGE = {
   }),
 };
 
-/** The values of these fields. */
+/** The parsed values of `prefix`, `start` and `end`. */
 export type RangeFields = Parsed<typeof RANGE>;
 
 /**
@@ -53,7 +53,10 @@ export function rangeOf({ prefix, start, end }: RangeFields): KeyRange {
   throw new ApiError("invalid_argument", "Specify either prefix, or start and end, not both.");
 }
 
-/** The revisions that a condition names; `*` for any revision of an existing key. */
+/**
+ * The revisions in an `If-Match` or `If-None-Match` condition; `*` stands for any revision of an
+ * existing key.
+ */
 type Revisions = "*" | readonly number[];
 
 const TAGS_MAX = 64;
@@ -94,7 +97,7 @@ function revisionsIn(text: string, takesWeak: boolean): readonly number[] | null
   return tags > 0 && tags <= TAGS_MAX ? revisions : null;
 }
 
-/** The conditions of a write. */
+/** The schemas of `ifMatch` and `ifNoneMatch`, which make a write conditional. */
 export const CONDITIONS = {
   ifMatch: entityTags({ takesWeak: false }).meta({
     description:
@@ -113,7 +116,10 @@ export interface KeyWrite extends CallFields {
   readonly idempotencyKey?: RequestKey | undefined;
 }
 
-/** Creates a transaction of one operation. If the condition fails, it reads the key instead. */
+/**
+ * Creates the call for a write of one key, as a transaction with one operation. If the write's
+ * condition fails, the transaction reads the key instead.
+ */
 export function writeCall(
   operation: Operation & { readonly key: Key },
   write: KeyWrite,
@@ -138,7 +144,7 @@ export function writeCall(
 }
 
 /**
- * Creates a transaction.
+ * Validates a transaction, and creates the call that proposes it.
  *
  * @throws {ApiError} `too_many_operations` or `duplicate_key`
  */
@@ -155,7 +161,7 @@ export function txnCall(
 
 function duplicateFailure(command: TxnCommand): ApiError {
   const key = duplicateKey(command);
-  // The empty prefix is no key.
+  // A duplicate that is the empty prefix has no key to name.
   const text = key === null || key === "" ? "a key" : `the key ${keyJson(key)}`;
   return new ApiError("duplicate_key", `The transaction may write ${text} twice.`);
 }
@@ -217,7 +223,8 @@ function conditionOf(
   if (others.length === 0) {
     return { compares: [{ ...range, target: "mod", relation: "=", operand: first }, ...noneOf] };
   }
-  // All comparisons must hold, so "one of several" becomes "not none of them".
+  // A transaction can only require all of its comparisons. So "equals one of these" is expressed as
+  // "differs from all of these", with the branches swapped.
   const left = ifMatch.filter((each) => ifNoneMatch !== "*" && !ifNoneMatch?.includes(each));
   return { compares: left.map(isNot), isNegated: true };
 }

@@ -17,7 +17,7 @@ import { operation } from "./operation.ts";
 import { READ, readCall, toRead } from "./read.ts";
 import { rangeOf } from "./keys.ts";
 
-/** The id of an existing lease. An invalid id belongs to no lease. */
+/** The schema of the id of an existing lease. A malformed id fails with `lease_not_found`. */
 const lease: z.ZodType<number> = z.unknown().transform((given, context) => {
   if (given === undefined) return refuse(context, "is missing");
   const text = typeof given === "string" || typeof given === "number" ? `${given}` : "";
@@ -81,7 +81,8 @@ export const leaseTimeToLive = operation("leaseTimeToLive", {
       (reader, { service }) => {
         const found = reader.lease(request.lease);
         if (found === null) throw new ApiError("lease_not_found");
-        // The store's clock moves only with entries.
+        // The store's clock advances only when an entry is applied, so subtract the time since the
+        // last one.
         const leftMs = Math.max(0, found.leftMs - service.monitor.idleMs);
         return {
           json: leaseJson({ ...found, leftMs }, reader.revision),

@@ -28,7 +28,7 @@ import type { ClusterCall } from "../service/calls/service_call.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 
-/** Most elements of each list of a change: a change is one log entry. */
+/** The maximum length of each list in a membership change, since the whole change is one log entry. */
 const LIST_MAX = 64;
 const URL_CHARACTERS_MAX = 512;
 
@@ -201,7 +201,10 @@ export const moveLeader = clusterOperation("moveLeader", {
   }),
 });
 
-/** Adds the successor of a member that lost its directory, unless the members change meanwhile. */
+/**
+ * Adds a new member in place of one that lost its data directory. It fails if the membership
+ * changes meanwhile.
+ */
 async function healMember(
   { service, admin }: Services<ServingNode>,
   { url, name: given, run, timeoutMs }: {
@@ -229,8 +232,8 @@ async function healMember(
 }
 
 /**
- * Refuses a node to which its URL does not lead. Its request would remove the learners at that URL, among
- * them a node that really heals.
+ * Throws unless the URL leads to the very process that asks to heal, which `run` identifies. Otherwise
+ * its request would remove the learners at that URL, among them a node that really is healing.
  */
 async function checkReached(
   admin: AdminService,
@@ -252,7 +255,7 @@ async function checkReached(
   throw new ApiError("already_member", `Another process answers at ${url}. ${advice}`);
 }
 
-/** Returns a change with ids in place of names. */
+/** Resolves the member names in a change to member ids. */
 function withIds(
   { add, remove, promote, move }: MembershipChange,
   service: ServingNode,
@@ -267,8 +270,8 @@ function withIds(
 }
 
 /**
- * Returns a request in which the successor of a learner takes its place at once, as in healing. It holds
- * only for the present members, since the learner may be promoted meanwhile.
+ * Rewrites a change so that a learner that is replaced is removed at once, as in healing. The result is
+ * tied to the current configuration by `expectedIndex`, since the learner may be promoted meanwhile.
  */
 function withLearnersReplaced(
   change: MembershipChange,
@@ -297,7 +300,7 @@ function idOf(name: NodeId, service: ServingNode): NodeId {
   return memberNamed(name, service.members())?.id ?? name;
 }
 
-/** Creates an id that no node has ever had: a node under the id of an old one could vote twice. */
+/** Creates an id that no node has ever had. A new node with the id of an old one could vote twice. */
 function randomNodeId({ randomBytes }: Host): NodeId {
   return `n-${randomBytes(NODE_ID_BYTES).toHex()}` as NodeId;
 }

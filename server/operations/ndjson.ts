@@ -13,7 +13,10 @@ export interface RangeView {
   readonly range: RangeRequest & { readonly revision: number };
 }
 
-/** Yields a line for each record, then one with the count and the revision. An empty part ends a slice. */
+/**
+ * Yields a JSON line for each record, and then one with the count and the revision. An empty string
+ * follows each batch of records, so that the sender can pause there.
+ */
 export function* ndjsonOf({ view, range }: RangeView): Generator<string> {
   let count = 0;
   let more = false;
@@ -33,7 +36,7 @@ export function* ndjsonOf({ view, range }: RangeView): Generator<string> {
   yield `{"count":${count},"more":${more},"revision":${range.revision}}\n`;
 }
 
-/** Reads the records of a range in slices. A slice may be empty. */
+/** Reads the records of a range in batches of limited size. A batch may be empty. */
 export function* recordsOf(range: RangeView): Generator<readonly KvRecord[]> {
   for (const { records } of slicesOf(range)) yield records;
 }

@@ -43,7 +43,7 @@ function historyOf(service: StoreService, reports: ReportService): Pick<NodeAnsw
   };
 }
 
-/** Returns rates and latencies. */
+/** Returns the node's recent samples of request rates and latencies. */
 export const samples = operation("samples", {
   fields: {},
   call: () => ({
@@ -51,7 +51,8 @@ export const samples = operation("samples", {
     needs: { kind: "right", right: "metrics" },
     respond: ({ host, monitor, events }) => {
       const nowMs = host.clock.nowMs();
-      // A node without peers and clients has no cycles in which to take samples.
+      // Take a sample now if one is due. Samples are normally taken as the replica runs, which it
+      // does not without peers and clients.
       monitor.sampler.onTime(nowMs, events.revision);
       const response: SamplesAnswer = { samples: monitor.sampler.samplesAt(nowMs) };
       return { json: JSON.stringify(response) };
@@ -59,7 +60,9 @@ export const samples = operation("samples", {
   }),
 });
 
-/** Returns the load of each client. It names tokens, and so needs the right that lists them. */
+/**
+ * Returns the load that each client causes. The response names tokens, so it needs the right `tokens`.
+ */
 export const clients = operation("clients", {
   fields: {},
   call: () => ({

@@ -14,7 +14,7 @@ import * as z from "zod";
 import type { ClusterCall, ServiceCall } from "../service/calls/service_call.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 
-/** Fields by name. */
+/** The zod schemas of a request's fields, by name. */
 export type Fields = Readonly<Record<string, z.ZodType>>;
 
 /** The fields of a request, by their location over HTTP. */
@@ -22,22 +22,25 @@ export type FieldGroups = Readonly<Record<FieldLocation, Fields>>;
 
 /** The fields of a request, and the rules to read them. */
 export interface RequestSchema<Request = unknown> {
-  /** The `op` of a message. */
+  /** The name of the operation, which is also the `op` of its WebSocket message. */
   readonly name: string;
-  /** Its fields. */
+  /** The schemas of the fields, grouped by their location in an HTTP request. */
   readonly groups: FieldGroups;
   /** The location of each field over HTTP. */
   readonly locations: ReadonlyMap<string, FieldLocation>;
-  /** Its fields in headers, each with the header's name. */
+  /** The fields that are sent as HTTP headers, each with the name of its header. */
   readonly headers: readonly (readonly [name: string, header: string])[];
-  /** Its fields in the query that are `true` or `false`. */
+  /** The names of the query parameters that are booleans. */
   readonly flags: ReadonlySet<string>;
   readonly hasBody: boolean;
   /** Whether the body may be the bytes of the field `value` instead of JSON. */
   readonly takesBytes: boolean;
-  /** A sentence for clients that send `If-Match` where it has no effect: the way to a condition. */
+  /**
+   * The advice for a client that sends `If-Match` or `If-None-Match` where it has no effect. It
+   * says how to make this operation conditional, if that is possible.
+   */
   readonly condition: string;
-  /** Its failures, besides those that any request can have. */
+  /** The failure codes of this operation, besides those that any request can have. */
   readonly failures: readonly FailureCode[];
 
   /**
@@ -48,7 +51,10 @@ export interface RequestSchema<Request = unknown> {
   parse(fields: unknown): Request;
 }
 
-/** A request that has a single response. */
+/**
+ * The schema of an operation that has a single response, together with the function that turns its
+ * request into a call.
+ */
 export interface Implementation<Request = unknown, Call = ServiceCall>
   extends RequestSchema<Request> {
   /**
@@ -61,7 +67,7 @@ export interface Implementation<Request = unknown, Call = ServiceCall>
   /**
    * Validates the fields and returns the call.
    *
-   * @throws {ApiError} as `parse` and `call`
+   * @throws {ApiError} as `parse` and `call` do
    */
   parseCall(fields: unknown, services: Services<ServingNode>): Call;
 }
@@ -78,13 +84,13 @@ export interface MessageOperation extends Pick<RequestSchema, "name" | "failures
 /** The values of fields after validation. */
 export type Parsed<Own extends Fields> = z.output<z.ZodObject<Own, z.core.$strict>>;
 
-/** A schema for each field that the table declares for an operation. */
+/** Requires a zod schema for each field that the table of operations declares for an operation. */
 type FieldsFor<Name extends OperationName> = Fields & Record<keyof RequestOf<Name>, z.ZodType>;
 
-/** The rules by which the node reads the fields that the table declares. */
+/** How the node validates the fields of an operation, which the table of operations only declares. */
 interface RequestRules<Own extends Fields>
   extends Partial<Pick<RequestSchema, "takesBytes" | "condition" | "failures">> {
-  /** The schemas of the fields. A client is told of the first one that fails. */
+  /** The schemas of the fields. A client's error names only the first field that is invalid. */
   readonly fields: Own;
 }
 
@@ -129,7 +135,7 @@ interface OperationRules<Own extends Fields, Call> extends RequestRules<Own> {
   readonly call: (request: Parsed<Own>, services: Services<ServingNode>) => Call;
 }
 
-/** Implements an operation of the table for the key-value store. */
+/** Implements an entry of the table of operations that needs the key-value store. */
 export function operation<Name extends OperationName, Own extends FieldsFor<Name>>(
   name: Name,
   rules: OperationRules<Own, ServiceCall>,
@@ -137,7 +143,7 @@ export function operation<Name extends OperationName, Own extends FieldsFor<Name
   return withCall(requestSchema(name, rules), rules.call);
 }
 
-/** Implements an operation of the table for a node with any state machine. */
+/** Implements an entry of the table of operations that works with any state machine. */
 export function clusterOperation<Name extends OperationName, Own extends FieldsFor<Name>>(
   name: Name,
   rules: OperationRules<Own, ClusterCall>,
@@ -152,7 +158,10 @@ function withCall<Request, Call>(
   return { ...schema, call, parseCall: (fields, services) => call(schema.parse(fields), services) };
 }
 
-/** Creates the schema of a message whose fields are not in the table. */
+/**
+ * Creates the schema of a WebSocket or in-process message whose fields are not in the table of
+ * operations.
+ */
 export function messageSchema<Own extends Fields>(
   name: string,
   fields: Own,
@@ -171,14 +180,14 @@ function schemaOf<Own extends Fields>(
   const { takesBytes = false, condition = "The request takes no condition.", failures = [] } =
     rules;
   const derived = derivedFrom(groups);
-  // Every message has these fields, which the connection reads.
+  // Every WebSocket message may have these fields, which the connection reads itself.
   const own = {
     id: z.unknown().optional(),
     op: z.unknown().optional(),
     requestId: z.unknown().optional(),
   };
   const schema = z.strictObject({ ...own, ...rules.fields });
-  // Compiled at the first request: most nodes never get most kinds.
+  // Compiled at the first request, since most nodes never see most operations.
   let compiled: typeof schema | undefined;
   const parse = (fields: unknown): Parsed<Own> => {
     const parsed = (compiled ??= z.compile(schema)).safeParse(fields);
@@ -188,14 +197,14 @@ function schemaOf<Own extends Fields>(
   return { name, ...derived, takesBytes, condition, failures, parse };
 }
 
-/** Returns the same operation with the fields of its path in the query. */
+/** Returns a copy of an operation's schema in which the path parameters are query parameters. */
 export function byQuery<Schema extends RequestSchema>(whole: Schema): Schema {
   const { path, query, header, body } = whole.groups;
   const groups = { path: {}, query: { ...path, ...query }, header, body };
   return { ...whole, name: `${whole.name}ByQuery`, ...derivedFrom(groups) };
 }
 
-/** Derives once what each request would need again. */
+/** Precomputes the lookup tables for a schema's fields, so that requests need not. */
 function derivedFrom(groups: FieldGroups) {
   return {
     groups,
@@ -241,7 +250,7 @@ function failureOfIssue(
   return new ApiError(code, `${what}${where} ${text}.`);
 }
 
-/** Returns the code that a rule sets itself. */
+/** Returns the failure code that a schema has attached to its issue with `refuse`, if any. */
 function codeOf(issue: z.core.$ZodIssue): FailureCode | undefined {
   return issue.code === "custom" ? issue.params?.code as FailureCode | undefined : undefined;
 }
@@ -251,7 +260,7 @@ function pathText(path: readonly PropertyKey[]): string {
     .slice(1);
 }
 
-/** Quotes a text of the client, shortened. */
+/** Quotes a client's text for an error message, and truncates it to 40 characters. */
 export function quote(text: string): string {
   return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 }

@@ -68,7 +68,7 @@ export function decodePageCursor(
   return position;
 }
 
-/** Returns null unless the text is exactly what a node encodes. */
+/** Decodes a cursor; null unless the text is exactly what a node would encode. */
 function parsePageCursor(text: string): PagePosition | null {
   try {
     const bytes = Uint8Array.fromBase64(text, { alphabet: "base64url" });

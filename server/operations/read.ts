@@ -43,7 +43,7 @@ export type ReadFields = Partial<Parsed<typeof READ>>;
 export const READ = { consistency, maxStaleness, minRevision, ...CALL };
 
 /**
- * Creates a read of the store.
+ * Creates the call for a read of the store, with the consistency and timeout in `fields`.
  *
  * @throws {ApiError} `invalid_argument`
  */
@@ -79,7 +79,7 @@ export interface GetRequest extends ReadFields {
   readonly revision?: number | undefined;
 }
 
-/** A key that exists. */
+/** The record of a key that a read has found. */
 export interface FoundKey {
   readonly record: KvRecord;
   /** The revision at which it was read. */
@@ -93,7 +93,10 @@ export const get = operation("get", {
   call: (request) => findCall(request, keyResponse),
 });
 
-/** Creates a read of a key whose response may be other than JSON. */
+/**
+ * Creates the call that reads one key. `respond` turns the record into the result, which need not
+ * be JSON.
+ */
 export function findCall<Result>(
   request: GetRequest,
   respond: (found: FoundKey, reader: KvReader) => Result,
@@ -113,13 +116,13 @@ export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
   };
 }
 
-/** Returns a key again, with a value that is a view of the store's memory instead of a copy. */
+/** Reads a key again, so that its value points into the store's memory instead of being a copy. */
 export function viewOfKey({ record: { key }, revision }: FoundKey, reader: KvReader): FoundKey {
   const range = { start: key, end: keyAfter(key), revision, limit: 1, bytesMax: Infinity };
   return { record: reader.view().range({ ...range, asViews: true }).records[0]!, revision };
 }
 
-/** The memory of values until their responses are written. */
+/** The allocator for the copies of values that reads hold until their responses are written. */
 const values = new ByteSlab();
 
 function findKey(reader: KvReader, request: GetRequest): FoundKey {
@@ -167,7 +170,9 @@ export const wholeRange = operation("range", {
   call: (request, services) => range.call(request, services),
 });
 
-/** Creates a read of a range of any size. */
+/**
+ * Creates the call that captures an immutable view of a range of any size, to be streamed afterwards.
+ */
 export function rangeViewCall(request: ListRequest): ReadCall<RangeView> {
   const { requested, range } = parseList(request, Number.MAX_SAFE_INTEGER);
   return readCall(request, toRead(range), (reader) => {
@@ -178,7 +183,10 @@ export function rangeViewCall(request: ListRequest): ReadCall<RangeView> {
 
 type Listed = RangeRequest & { readonly descending: boolean; readonly keysOnly: boolean };
 
-/** A parsed list request. The store knows the revision if the client names none. */
+/**
+ * A parsed list request. `requested` is undefined if the client names no revision, which means the
+ * current one.
+ */
 interface ListedRange {
   readonly requested: number | undefined;
   readonly range: Listed;

@@ -28,15 +28,21 @@ export interface Route<Call = ServiceCall>
   extends Pick<OperationSpec, "path" | "subject" | "permission"> {
   readonly name: OperationName;
   readonly method: Lowercase<OperationSpec["method"]>;
-  /** Whether it is a route of keys without `/v1`. */
+  /** Whether this is the alias of a key route without the prefix `/v1`, such as `/kv/{key}`. */
   readonly isShort: boolean;
-  /** The operation, or only its request if the response needs a handler of its own. */
+  /**
+   * The implementation of the operation, or only its request schema if it has an HTTP handler of
+   * its own.
+   */
   readonly schema: RequestSchema | Implementation<unknown, Call>;
 }
 
 type OwnName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIONS>;
 
-/** Each module exports its operations under their names in the table. */
+/**
+ * The implementations by operation name. Each module exports them under the names in the table of
+ * operations.
+ */
 const IMPLEMENTATIONS: Readonly<Record<OwnName, Route["schema"]>> = {
   ...auth,
   ...browse,
@@ -70,18 +76,19 @@ export const ROUTES: readonly Route[] = [
     ...route,
     path: route.path.slice("/v1".length),
     isShort: true,
-    // There a body is JSON whatever its type says, as programs have always sent it.
+    // Without `/v1`, a body is JSON whatever its `Content-Type` says, since programs have always
+    // sent it so.
     schema: { ...route.schema, takesBytes: false },
   })),
 ];
 
-/** The operations that a node with any state machine has. */
+/** The operations that work with any state machine, not only with the key-value store. */
 const OF_CLUSTER: Partial<Record<OperationName, Route<ClusterCall>["schema"]>> = {
   ...cluster,
   ...members,
 };
 
-/** Their routes. */
+/** The routes of the operations that work with any state machine. */
 export const CLUSTER_ROUTES: readonly Route<ClusterCall>[] = OF_TABLE.flatMap((route) => {
   const schema = OF_CLUSTER[route.name];
   return schema === undefined ? [] : [{ ...route, schema }];

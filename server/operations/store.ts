@@ -24,7 +24,10 @@ export const compact = operation("compact", {
   }),
 });
 
-/** Lets the revisions continue above those of another store. A repetition changes nothing. */
+/**
+ * Raises the store's revision to at least a given one, so that it can continue above the revisions
+ * of another store. Repeating the request changes nothing.
+ */
 export const raiseRevision = operation("raiseRevision", {
   fields: {
     ...CALL,

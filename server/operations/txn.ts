@@ -54,7 +54,7 @@ const base64 = choice(["base64"]).optional().meta({
   description: "Set this if `value` is binary data in base64.",
 });
 
-/** Converts a value, or refuses it. */
+/** Converts the field `value` into its stored form, or reports a validation error. */
 function storedOf(
   fields: { readonly value?: unknown; readonly encoding?: "base64" | undefined },
   context: z.core.$RefinementCtx,
@@ -65,11 +65,11 @@ function storedOf(
   return refuse(context, stored.rule, { path: ["value"], ...code });
 }
 
-/** The end of a key, as a put sets it. */
+/** How a put makes its key expire: with a lease, or after a time to live. */
 interface LeaseOption {
-  /** The lease with which the key ends. */
+  /** The lease with which the key expires. */
   readonly lease?: number;
-  /** The time after which the key ends, in milliseconds. */
+  /** The time after which the key expires, in milliseconds. */
   readonly ttlMs?: number;
 }
 
@@ -100,7 +100,8 @@ const compare: z.ZodType<Compare> = z.discriminatedUnion("target", [
         "Compares `version`, `createRevision`, `modRevision`, the lease id, or the number of keys.",
     }),
     result: relation,
-    // Fields of this name keep numbers as text, and 1.0 is the integer 1.
+    // The parser keeps a number such as 1.0 as text in fields named `value`. Here it means the
+    // integer 1.
     value: z.preprocess(
       (given) => given instanceof ExactNumber ? Number(given.source) : given,
       integer(0),
@@ -188,7 +189,10 @@ const increment = z.strictObject(INCREMENT, OBJECT).transform((fields, context):
   incrementOf(fields) ?? refuse(context, "must not be greater than max", { path: ["min"] })
 );
 
-/** A nested transaction is parsed by a call of its own: zod compiles no schema that contains itself. */
+/**
+ * The schema of a nested transaction. It calls `safeParse` itself, because zod cannot compile a
+ * recursive schema.
+ */
 const nested: z.ZodType<TxnRequest> = z.unknown().transform((given, context): TxnRequest => {
   const { data, error } = wholeTxn.safeParse(given);
   if (data === undefined) {
@@ -244,7 +248,7 @@ function bounded<T>(item: z.ZodType<T>): z.ZodType<T[]> {
       : elementCount(given) > 2 * max
       ? refuse(context, "has too many nested elements", { code: "too_many_operations" })
       : given;
-  // Else zod would also parse a list that is absent, and drop the failure.
+  // Without `nonoptional`, zod would also run the parser on an absent list, and discard the error.
   return z.preprocess(limit, list).nonoptional();
 }
 
@@ -277,7 +281,10 @@ export const TXN: {
 
 const wholeTxn = z.strictObject(TXN, OBJECT);
 
-/** Returns the field of an operation that requests the previous value. */
+/**
+ * Returns `{ prevKv: true }` to spread into an operation if the client asks for the previous value,
+ * and else an empty object.
+ */
 export function prevKvOf(
   fields: { readonly prevKv?: boolean | undefined },
 ): { readonly prevKv?: true } {

@@ -52,8 +52,9 @@ export function watchCall(service: StoreService, request: WatchRequest): Service
     if (first <= compactRevision) throw new CompactedFailure(compactRevision);
     return { ...range, kinds, previous: prevKv ? "first" : "none", next: first, bookmarkMs };
   };
-  // A watch of new events must not miss a write that was acknowledged before the watch. Any other
-  // needs the node's state all the same, whose tokens decide who may see the past.
+  // A watch of new events must not miss a write that was acknowledged before it, so it needs a
+  // linearizable read. A watch from a given revision still needs a stale read, since the tokens in
+  // the node's state decide who may see the history.
   const consistency = revision === undefined ? "linearizable" : "stale";
   const { timeout: timeoutMs = TIMEOUT_MS_DEFAULT } = request;
   const respond = (reader: { readonly revision: number }) =>
@@ -70,5 +71,8 @@ function watchedRange(request: WatchRequest): KeyRange {
   throw new ApiError("invalid_argument", "Specify only one of key, prefix, or start and end.");
 }
 
-/** Short enough that no proxy closes an idle connection. */
+/**
+ * The default idle time after which a watch gets a bookmark. It is short enough that no proxy
+ * closes the connection.
+ */
 const BOOKMARK_MS = 10_000;

@@ -15,7 +15,10 @@ export interface Watch extends Omit<RangeWatch, "id" | "session" | "isCurrent"> 
   readonly bookmarkMs: number;
 }
 
-/** Writes the events of one revision as one message. No step writes two large values. */
+/**
+ * Writes the events of one revision as one JSON message, in steps. No step writes more than one
+ * large value.
+ */
 export function* eventsMessage(
   events: readonly KvEvent[],
   revision: number,
@@ -43,7 +46,7 @@ function* written(text: ChunkedText): Steps<string> {
 }
 
 /**
- * Says that the watch has received everything up to a revision.
+ * Returns a bookmark message, which tells a watch that it has received all events up to a revision.
  *
  * @param leaderId The leader that the node follows. WebSocket clients learn it from other messages.
  */
@@ -52,7 +55,10 @@ export function bookmarkJson(revision: number, leaderId?: string): string {
   return `{"type":"bookmark","revision":${revision}${leader}}`;
 }
 
-/** Says why a watch ends: its next revision was compacted, or the client may no longer read its keys. */
+/**
+ * Returns the message that ends a watch: its next revision was compacted, or the client may no
+ * longer read its keys.
+ */
 export function endJson(
   notice: { readonly kind: "compacted" } | { readonly kind: "denied"; readonly denial: ApiError },
   { compactRevision }: RevisionFeed,
@@ -66,5 +72,5 @@ export function keyOf(event: KvEvent): Key {
   return event.kind === "put" ? event.record.key : event.key;
 }
 
-/** The work of writing an event, besides that for its bytes. */
+/** The work units that the scheduler counts for writing an event, besides those for its bytes. */
 const EVENT_WORK = 4;

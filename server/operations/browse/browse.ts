@@ -21,7 +21,8 @@ import type { ReadCall } from "../../service/calls/service_call.ts";
 
 const SCAN = { prefix: RANGE.prefix, revision, limit, ...READ };
 const failures = ["compacted", "future_revision"] as const;
-// A page may end at a key of Deno KV or etcd, which can be longer than a bound, and need not be UTF-8.
+// A page may end at a key of Deno KV or etcd, which can be longer than `bound` allows, and need not
+// be UTF-8.
 const pageBound = z.string(rule("must be a string")).transform(unescapeBytes).refine(
   (bytes) => bytes !== null && bytes.length <= STORED_KEY_BYTES_MAX,
   rule("must not exceed the maximum key length"),
@@ -46,7 +47,7 @@ const FOLDERS = {
   }),
 };
 
-/** Lists a folder. */
+/** Lists one page of the keys and subfolders directly below a prefix. */
 export const folder = operation("folder", {
   fields: {
     ...SCAN,
@@ -119,7 +120,7 @@ export const search = operation("search", {
   },
 });
 
-/** Lists the latest revisions. */
+/** Lists the latest revisions that changed keys with a prefix. */
 export const changes = operation("changes", {
   fields: SCAN,
   failures,
@@ -131,7 +132,7 @@ export const changes = operation("changes", {
     ),
 });
 
-/** Compares two revisions. */
+/** Lists the keys with a prefix that differ between two revisions. */
 export const diff = operation("diff", {
   fields: { ...SCAN, from: integer(1).meta({ description: "The earlier revision." }) },
   failures,
@@ -143,7 +144,7 @@ export const diff = operation("diff", {
     }),
 });
 
-/** The fields of every scan, with their defaults. */
+/** The fields that every browse request has, with their defaults filled in. */
 interface Scope {
   readonly prefix: Key;
   readonly revision: number;

@@ -18,7 +18,7 @@ interface Interval {
   readonly to: number;
 }
 
-/** The most keys that a list of revisions names for each. */
+/** How many of its changed keys each revision shows in a list of revisions. */
 const KEYS_PER_REVISION = 5;
 
 /** Counts the keys that differ between two revisions, and returns `limit` of them in order. */
@@ -32,8 +32,9 @@ export async function readDiff(
   let count = 0;
   for await (const { revision, events } of scan.revisions(range, { from, to })) {
     for (const event of events) {
-      // Exactly one event stands for each key, so that no set of keys is needed: the one that wrote
-      // its last version, or else the one that ended its first.
+      // Count each key at exactly one of its events, so that no set of keys is needed: the event
+      // that wrote its version at `to`, or, if the key is gone by then, the event that ended its
+      // version at `from`.
       const last = view.get(keyOf(event), to);
       const counts = last === undefined
         ? event.before !== null && event.before.modRevision <= from
@@ -65,7 +66,7 @@ export async function readChanges(
       revisions.push({ changes, count: events.length, ...dated(view, revision) });
     }
   } catch (error) {
-    // The list ends where the history ends by now.
+    // The history was compacted during the scan, so the list ends here.
     if (!(error instanceof CompactedFailure)) throw error;
   }
   return { revisions, next: null, revision: to };

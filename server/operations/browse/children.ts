@@ -6,10 +6,13 @@ import { type Key, keyAfter, type KeyRange, type KvRecord, prefixEnd } from "@ra
 import type { Position } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 
-/** A folder at a revision. */
+/** A folder whose children are listed: a key prefix at a revision. */
 export interface Parent {
   readonly prefix: Key;
-  /** The end of the name of a folder; by default a slash, unless it is within a string of Deno KV. */
+  /**
+   * The separator that ends a folder's name. By default it is a slash, except inside a string part
+   * of a Deno KV key.
+   */
   readonly delimiter?: Key | undefined;
   readonly revision: number;
 }
@@ -22,7 +25,10 @@ export interface Child {
   readonly record: KvRecord | null;
 }
 
-/** Yields the children from a position on, in its direction. It leaps over the keys of each folder. */
+/**
+ * Yields the keys and subfolders directly in a folder, forwards from `after` or backwards from
+ * `before`. It skips the keys inside each subfolder.
+ */
 export async function* childrenOf(scan: Scan, request: Parent & Position): AsyncGenerator<Child> {
   const { revision } = request;
   const descending = request.before !== undefined;
@@ -36,13 +42,19 @@ export async function* childrenOf(scan: Scan, request: Parent & Position): Async
   }
 }
 
-/** Returns the child that a record is, or is in. */
+/**
+ * Returns the child of `parent` that a record belongs to: the key itself, or the subfolder that
+ * contains it.
+ */
 export function childOf(record: KvRecord, parent: Parent): Child {
   const folder = folderOf(record.key, parent);
   return folder === null ? { key: record.key, record } : { key: folder, record: null };
 }
 
-/** Returns the folder directly below the prefix that a key is in; null if the key is there itself. */
+/**
+ * Returns the prefix of the direct subfolder that contains a key; null if the key is directly in
+ * the parent.
+ */
 export function folderOf(key: Key, { prefix, delimiter }: Parent): Key | null {
   const at = delimiter === undefined
     ? endOfFolder(key, prefix.length)
@@ -50,7 +62,10 @@ export function folderOf(key: Key, { prefix, delimiter }: Parent): Key | null {
   return at < 0 ? null : key.slice(0, at + (delimiter?.length ?? 0)) as Key;
 }
 
-/** Returns the deepest folder that has all keys of a folder, and the key if it is the only one. */
+/**
+ * Returns the deepest folder that still contains all keys of `parent`. If there is just one key,
+ * `only` is its record.
+ */
 export async function innermostOf(
   scan: Scan,
   parent: Parent,
@@ -70,7 +85,10 @@ export async function innermostOf(
   return { prefix, only: first.key === last.key ? first : null };
 }
 
-/** Returns what stands for a child when folders with one child are skipped. */
+/**
+ * Collapses a chain of folders that have one child each. Returns the deepest folder of the chain,
+ * or its only key.
+ */
 export async function collapsed(scan: Scan, child: Child, parent: Parent): Promise<Child> {
   if (child.record !== null) return child;
   const { prefix, only } = await innermostOf(scan, { ...parent, prefix: child.key });
@@ -82,7 +100,9 @@ export function rangeBelow(prefix: Key): KeyRange {
   return { start: prefix, end: prefixEnd(prefix) };
 }
 
-/** Returns the keys behind `after`, and behind the folder that `after` is in. */
+/**
+ * Returns the range of the parent's keys after `after`, and after the subfolder that contains `after`.
+ */
 function rangeAfter(after: Key | undefined, parent: Parent): KeyRange | null {
   const all = rangeBelow(parent.prefix);
   if (after === undefined || after < parent.prefix) return all;
@@ -91,7 +111,10 @@ function rangeAfter(after: Key | undefined, parent: Parent): KeyRange | null {
   return start === null ? null : { ...all, start };
 }
 
-/** Returns the keys before `before`, and before the folder that `before` is in. */
+/**
+ * Returns the range of the parent's keys before `before`, and before the subfolder that contains
+ * `before`.
+ */
 function rangeBefore(before: Key, parent: Parent): KeyRange | null {
   const { prefix } = parent;
   if (before.startsWith(prefix)) return { start: prefix, end: folderOf(before, parent) ?? before };

@@ -1,5 +1,5 @@
-// Lower case for a search that ignores case. Each letter keeps its length in bytes, so that the place of
-// a match holds for the stored value.
+// Converts UTF-8 to lower case for a case-insensitive search. Each letter keeps its length in
+// bytes, so the offset of a match is also valid in the stored value.
 
 /** The first code point with three bytes in UTF-8. Latin, Greek, Cyrillic and Armenian come before it. */
 const TWO_BYTES_END = 0x800;

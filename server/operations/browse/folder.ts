@@ -1,5 +1,6 @@
-// Lists keys as folders. The tree counts a folder in logarithmic time, and the list leaps over it.
-// A count at an earlier revision costs the changes since or the keys, whichever is less.
+// Lists keys as folders. The store's tree counts the keys of a folder in logarithmic time, and the
+// listing skips over them. Counting at an earlier revision reads either the changes since then or
+// all keys, whichever is cheaper.
 
 import type { Key } from "@raftkv/core/kv";
 import {
@@ -33,9 +34,11 @@ export interface FolderPage extends Neighbours {
 /** The number of keys below each of some prefixes. */
 type Counts = Map<Key, number>;
 
-/** Reading a change takes about as long as passing this many keys. */
+/** Reading one change from the history takes about as long as scanning this many keys. */
 const KEYS_PER_CHANGE = 20;
-/** This many changes take no time worth saving. */
+/**
+ * How many changes `countByChanges` may read even for a tiny folder, since so few take negligible time.
+ */
 const CHANGES_FREE = 16;
 
 /** Reads one page of a folder. */
@@ -59,7 +62,10 @@ export async function readFolder(scan: Scan, asked: FolderRequest): Promise<Fold
 
 type CountRequest = Parent & { readonly prefixes: readonly Key[] };
 
-/** Takes the later changes out of the present counts. Returns null if they are too many. */
+/**
+ * Counts the keys of folders at a past revision, by undoing the later changes in the current
+ * counts. Returns null if there are too many changes.
+ */
 async function countByChanges(scan: Scan, request: CountRequest): Promise<Counts | null> {
   const { view } = scan;
   const { prefix, prefixes, revision } = request;
@@ -87,7 +93,10 @@ async function countByKeys(scan: Scan, request: CountRequest): Promise<Counts> {
   return counts;
 }
 
-/** Returns a function that adds to the counts that a key is in. */
+/**
+ * Returns a function that adds `delta` to the counts of the listed folder and of the subfolder that
+ * contains a key.
+ */
 function adderOf(counts: Counts, request: Parent): (key: Key, delta: number) => void {
   return (key, delta) => {
     for (const prefix of [request.prefix, folderOf(key, request)]) {

@@ -9,20 +9,20 @@ import { previewOf } from "./preview.ts";
 import type { Scan } from "./scan.ts";
 import type { Sizes } from "./sizes.ts";
 
-/** A key, or a folder with at least its count. */
+/** A key or folder in a listing, with its number of keys and perhaps its sizes. */
 export interface Listed extends Child {
   readonly sizes: Pick<Sizes, "count"> | Sizes;
 }
 
-/** The form of the keys in a list. */
+/** How the keys of a listing are written: at which revision, and whether with details. */
 interface ItemOptions {
   readonly revision: number;
   readonly details: boolean;
-  /** Finds the place in a value that its preview must show. */
+  /** Returns the offset of a search match in a value, or -1. The preview shows that place. */
   readonly indexIn?: ((value: Uint8Array) => number) | undefined;
 }
 
-/** Returns the field `folders`. */
+/** Returns the JSON member `folders` of a listing. */
 export function foldersField(children: readonly Listed[]): string {
   const folders = children.filter(({ record }) => record === null).map(({ key, sizes }) =>
     `{"prefix":${keyJson(key)},${JSON.stringify(sizes).slice(1)}`
@@ -30,7 +30,10 @@ export function foldersField(children: readonly Listed[]): string {
   return `"folders":[${folders}]`;
 }
 
-/** Returns the fields `items` and `revision`, and with details `earliestMs`. */
+/**
+ * Returns the JSON members `items` and `revision` of a listing, and `earliestMs` if details are
+ * requested.
+ */
 export async function itemsFields(
   scan: Scan,
   children: readonly Child[],
@@ -47,7 +50,7 @@ export async function itemsFields(
   return `"items":[${items}],"revision":${revision}${earliest}`;
 }
 
-/** Returns the field `next`, and `previous` if there is such a page. */
+/** Returns the JSON members for paging: `next`, and `previous` if there is an earlier page. */
 export function neighbourFields({ previous, next }: Neighbours): string {
   const back = previous === null ? "" : `,"previous":${keyJson(previous)}`;
   return `"next":${next === null ? null : keyJson(next)}${back}`;

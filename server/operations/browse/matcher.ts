@@ -20,28 +20,34 @@ import { foldCase } from "./fold_case.ts";
 import { readableJsonOf } from "./readable_json.ts";
 import type { Scan } from "./scan.ts";
 
-/** The subject of a search. */
+/** What a search looks for, and where. */
 export interface Wanted {
   readonly prefix: Key;
-  /** The bytes to find in the part of a key behind the prefix. */
+  /** The bytes to find in the part of a key after the prefix. */
   readonly contains: Key;
   /** Whether a key also matches by its value. */
   readonly values: boolean;
-  /** Whether a match in a key may begin in the prefix. It still ends behind it. */
+  /** Whether a match in a key may begin inside the prefix. It must still end after the prefix. */
   readonly wholeKey: boolean;
   readonly ignoreCase: boolean;
 }
 
-/** The tests of one search. */
+/** Decides for each record whether it matches one search. */
 export class Matcher {
   readonly #wanted: Wanted;
   readonly #text: string;
   readonly #isFoundIn: (value: Uint8Array) => boolean;
-  /** The key of Deno KV that the string names. */
+  /** The search string parsed as a Deno KV key; null if it is not one. */
   readonly #named: DenoKey | null;
-  /** Whether the string is a word, which the notation spells as stored keys, text and JSON do. */
+  /**
+   * Whether the search string has only letters, digits and `_`. Such a word is spelled the same in
+   * Deno KV's display notation as in stored keys, text and JSON.
+   */
   readonly #isWord: boolean;
-  /** The number of parts that all keys of a database below the prefix share. */
+  /**
+   * How many leading parts all Deno KV keys below the prefix share. They are left out of the
+   * displayed key that is searched.
+   */
   readonly #sharedParts: number;
 
   constructor(wanted: Wanted) {
@@ -75,7 +81,10 @@ export class Matcher {
     return (!this.#isWord || isSerialized(record)) && databaseOf(record.key) !== null;
   }
 
-  /** Whether the notation of a record of Deno KV contains the string, or the string names its key. */
+  /**
+   * Whether a Deno KV record matches as it is displayed to people: its key or value contains the
+   * search string, or the string spells its key or a prefix of it.
+   */
   async matchesShown(record: KvRecord, scan: Scan): Promise<boolean> {
     await scan.maybePause();
     if (!this.#isWord && this.#matchesKey(decodeUtf8(record.key) ?? "")) return true;
@@ -111,7 +120,10 @@ function maybeKey(text: string): DenoKey | null {
   }
 }
 
-/** Returns a search for the first place of the wanted string in a value, or -1. */
+/**
+ * Returns a function that finds the offset of the search string in a value, or -1. It honours
+ * `ignoreCase`.
+ */
 export function finderFor({ contains, ignoreCase }: Wanted): (value: Uint8Array) => number {
   if (!ignoreCase) return finderOf(keyToBytes(contains));
   const indexIn = finderOf(foldCase(keyToBytes(contains)));
@@ -119,9 +131,9 @@ export function finderFor({ contains, ignoreCase }: Wanted): (value: Uint8Array)
 }
 
 /**
- * Returns a search for the first place of `part`, which is not empty, in a value, or -1. It takes linear time (Knuth,
- * Morris and Pratt). The searches of the platform can take the product of both lengths: seconds for
- * one value, in which a leader sends no heartbeat.
+ * Returns a function that finds the first offset of `part` in a value, or -1. `part` must not be
+ * empty. It takes linear time (Knuth, Morris and Pratt). The platform's searches can take the
+ * product of both lengths: seconds for one value, during which a leader sends no heartbeat.
  */
 export function finderOf(part: Uint8Array): (value: Uint8Array) => number {
   // For each length of a partial match, the length of the next shorter one that ends with it.
@@ -146,6 +158,9 @@ export function finderOf(part: Uint8Array): (value: Uint8Array) => number {
 }
 
 const ANY_DATABASE = "*";
-/** The largest value of Deno's client. Larger text and JSON would take too long to parse at once. */
+/**
+ * The maximum size of a value that is parsed in order to display it, which is also the limit of
+ * Deno's client. Larger text and JSON would take too long to parse at once.
+ */
 export const PARSED_BYTES_MAX = 65_536;
 const encoder = new TextEncoder();

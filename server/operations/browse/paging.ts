@@ -4,22 +4,22 @@ import type { Key } from "@raftkv/core/kv";
 
 /** The place and size of a page. It has at most one of the two bounds. */
 export interface Position {
-  /** The last name of the previous page. */
+  /** The last key or folder of the previous page. */
   readonly after?: Key | undefined;
-  /** The first name of the next page. The list is then read backwards. */
+  /** The first key or folder of the next page. The list is then read backwards. */
   readonly before?: Key | undefined;
   readonly limit: number;
 }
 
-/** The bounds of the neighbours of a page; null where the list ends. */
+/** The bounds with which to request the previous and the next page; null where the list ends. */
 export interface Neighbours {
   readonly previous: Key | null;
   readonly next: Key | null;
 }
 
 /**
- * Takes one page, in ascending order, from entries that begin at its bound. The side that the client
- * comes from counts as having a page.
+ * Collects one page from entries that begin at the position's bound, and returns it in ascending
+ * order. It assumes that there is a further page in the direction from which the client came.
  */
 export async function takePage<Entry extends { readonly key: Key }>(
   found: AsyncIterable<Entry>,

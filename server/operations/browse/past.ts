@@ -55,7 +55,7 @@ function* historyJson(
 /** The latest time that a `Date` can hold. */
 const DATE_MS_MAX = 8_640_000_000_000_000;
 
-/** Finds the revision of a time. */
+/** Finds the revision that was current at a given time. */
 export const revisionAt = operation("revisionAt", {
   fields: {
     timeMs: integer(0, DATE_MS_MAX).optional().meta({
@@ -86,7 +86,10 @@ export const revisionAt = operation("revisionAt", {
   },
 });
 
-/** A client whose clock is ahead by less than this means the present. */
+/**
+ * A requested time up to this far in the future is treated as now, since the client's clock may be
+ * ahead.
+ */
 const FUTURE_MS_MAX = 5_000;
 
 function refuseTime(

@@ -1,4 +1,4 @@
-// The beginning of a value, or the place of a match, as one short line for people.
+// Builds a one-line preview of a value for people: its beginning, or the part around a search match.
 
 import { denoKeyOf, piecesOfValue } from "@raftkv/core/deno-kv";
 import type { KvRecord } from "@raftkv/core/kv";
@@ -7,14 +7,20 @@ import { PARSED_BYTES_MAX } from "./matcher.ts";
 import { ESCAPE_BYTES, readableJsonOf } from "./readable_json.ts";
 
 const LENGTH_MAX = 120;
-/** Enough for the longest preview, also of characters with four bytes. */
+/**
+ * How many bytes of a value a preview looks at: enough for the longest preview, even of four-byte
+ * characters.
+ */
 const SAMPLE_BYTES = 512;
-/** Shorter runs of readable characters in binary data are mostly chance. */
+/**
+ * The shortest run of readable characters that a preview of binary data shows. Shorter runs are
+ * mostly chance.
+ */
 const RUN_LENGTH_MIN = 3;
-/** Binary data with a smaller readable part is shown in hexadecimal. */
+/** Binary data is previewed in hexadecimal if less than this fraction of it is readable. */
 const READABLE_PART_MIN = 1 / 3;
 const HEX_BYTES = 12;
-/** The bytes before a match that a preview begins with. */
+/** How many bytes before a search match a preview shows. */
 const CONTEXT_BYTES = 20;
 
 // deno-lint-ignore no-control-regex -- control characters other than white space mark binary data
@@ -22,8 +28,9 @@ const UNREADABLE = /[\x00-\x08\x0e-\x1f\x7f-\x9f\ufffd]/;
 const decoder = new TextDecoder();
 
 /**
- * Returns text as stored, JSON without needless escapes, a value of Deno KV as programs see it, and of
- * binary data the readable parts or else the first bytes. It ends with `…` if the value has more.
+ * Returns a one-line preview of a value. Text is shown as stored, JSON without needless escapes,
+ * and a Deno KV value as programs see it. Binary data is shown by its readable parts, or else by
+ * its first bytes in hexadecimal. The preview ends with `…` if the value is longer.
  *
  * @param indexIn Finds the match of a search in a value. The preview includes it.
  */
@@ -65,7 +72,10 @@ function sampleOf(value: Uint8Array, { hasMatch }: { readonly hasMatch: boolean 
   return lineOf(hex, { isCut: value.length > HEX_BYTES });
 }
 
-/** Returns the beginning of a value of Deno KV; empty for other values, and for plain bytes. */
+/**
+ * Returns the beginning of a Deno KV value in its display notation; empty for other values, and for
+ * plain bytes.
+ */
 function notationOf(record: KvRecord): string {
   const { key, value } = record;
   if (value.length > PARSED_BYTES_MAX || denoKeyOf(keyText(key)) === null) return "";

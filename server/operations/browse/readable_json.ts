@@ -3,7 +3,9 @@
 
 import type { KvRecord } from "@raftkv/core/kv";
 
-/** The most bytes of stored JSON that become one readable byte. */
+/**
+ * The length of a `\uXXXX` escape, and so the most bytes of stored JSON that become one readable byte.
+ */
 export const ESCAPE_BYTES = 6;
 
 /**

@@ -16,9 +16,12 @@ import type { Host } from "../../host/host.ts";
 const PAGE_EVENTS = 256;
 const PAGE_BYTES = 131_072;
 
-/** One long read. Its methods fail with `timeout` once its time is over. */
+/**
+ * One long read of the store, which pauses regularly. Its methods fail with `timeout` once its
+ * deadline has passed.
+ */
 export class Scan {
-  /** The store at the start of the scan. */
+  /** An immutable view of the store as of the start of the scan. */
   readonly view: KvView;
   readonly #host: Host;
   readonly #history: WatchSource;
@@ -74,7 +77,10 @@ export class Scan {
     if (revision <= compactRevision) throw new CompactedFailure(compactRevision);
   }
 
-  /** Lets the node do its other work, if it is time. */
+  /**
+   * Pauses if the current time slice is used up, so that the node can do other work. Throws
+   * `timeout` after the scan's deadline.
+   */
   async maybePause(): Promise<void> {
     const { clock, scheduler } = this.#host;
     if (clock.nowMs() > this.#deadlineMs) {

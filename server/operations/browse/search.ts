@@ -5,12 +5,15 @@ import { Matcher, type Wanted } from "./matcher.ts";
 import type { Position } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 
-/** A request for the matches from a position on. */
+/** A search, with the position from which to list its matches. */
 export interface SearchRequest extends Wanted, Position {
   readonly revision: number;
 }
 
-/** Yields the matches in the direction of the position, without their values. */
+/**
+ * Yields the keys that match a search, without their values: forwards from `after`, or backwards
+ * from `before`.
+ */
 export async function* matchesOf(scan: Scan, request: SearchRequest): AsyncGenerator<Child> {
   const { prefix, values, revision, after, before } = request;
   const matcher = new Matcher(request);

@@ -12,28 +12,31 @@ import {
 } from "./children.ts";
 import type { Scan } from "./scan.ts";
 
-/** The sums over some keys. */
+/** The number and the total sizes of a set of keys. */
 export interface Sizes {
   count: number;
-  /** The size of the values. */
+  /** The total size of the values. */
   sizeBytes: number;
-  /** The part of the quota that the keys take. */
+  /** The memory that the keys count for in the store's quota. */
   memoryBytes: number;
 }
 
-/** A key or folder with its sums. */
+/** A key or folder with its total sizes. */
 export interface SizedChild extends Child {
   readonly sizes: Sizes;
 }
 
-/** Adds up the keys of a folder. */
+/** Returns the number and the total sizes of all keys in a folder. */
 export async function measureFolder(scan: Scan, folder: Parent): Promise<Sizes> {
   const sizes = noSizes();
   for await (const page of pagesOf(scan, folder)) for (const record of page) add(sizes, record);
   return sizes;
 }
 
-/** Returns the sums of a folder, and the `limit` children that take the most memory, largest first. */
+/**
+ * Returns the total sizes of a folder, and the `limit` children that take the most memory, largest
+ * first.
+ */
 export async function readLargest(
   scan: Scan,
   request: Parent & { readonly limit: number; readonly collapse: boolean },
@@ -64,7 +67,10 @@ export async function readLargest(
   return { total, children };
 }
 
-/** The sort is stable, so that children of one size stay in the order of their names. */
+/**
+ * Returns the `limit` children that take the most memory. The sort is stable, so children of equal
+ * size stay in the order of their names.
+ */
 function largestOf(children: SizedChild[], limit: number): SizedChild[] {
   return children.sort((a, b) => b.sizes.memoryBytes - a.sizes.memoryBytes).slice(0, limit);
 }
