@@ -27,7 +27,7 @@ export interface ResponseInfo {
 export interface TimingSpan {
   /** The name of the part; a token of HTTP. */
   readonly name: string;
-  /** Milliseconds. */
+  /** The duration in milliseconds. */
   readonly ms: number;
   /** The node that spent the time, if there are several. */
   readonly node?: NodeId;
@@ -77,8 +77,8 @@ export function readSpans(
 }
 
 /**
- * Returns the details as a JSON field with a leading comma. Writes and linearizable reads without timings
- * have none.
+ * Returns the JSON member `served` with a leading comma. It is empty for writes and linearizable
+ * reads without timings.
  */
 export function servedField(served: ResponseInfo | undefined): string {
   const { consistency, spans } = served ?? {};
@@ -89,7 +89,7 @@ export function servedField(served: ResponseInfo | undefined): string {
 /** Returns the timings as the value of a `Server-Timing` header (W3C Server Timing, section 4). */
 export function serverTiming(spans: readonly TimingSpan[]): string {
   return spans.map(({ name, ms, node }) => {
-    // A quoted string in a header is ASCII.
+    // A quoted string in a header must be ASCII.
     const whose = node === undefined ? "" : `;desc="${encodeURIComponent(node)}"`;
     return `${name}${whose};dur=${Math.max(0, ms).toFixed(3)}`;
   }).join(", ");

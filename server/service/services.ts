@@ -52,7 +52,9 @@ export interface ReadConsistency {
   readonly maxStalenessMs?: number;
   /** The read waits until the node has applied this revision. */
   readonly minRevision?: number;
-  /** Whether it reads only the members, which a node must name before it has caught up, too. */
+  /**
+   * Whether the read needs only the member list, which a node must serve even before it has caught up.
+   */
   readonly isOfMembers?: boolean;
 }
 
@@ -71,9 +73,15 @@ export interface CallOptions extends TimeLimit {
   readonly explain?: boolean;
   /** The sender of a command; the node itself if not given. */
   readonly caller?: Caller;
-  /** The connection of a client that sends many calls at a time. They keep their order. */
+  /**
+   * The pipelined connection of a client that sends many calls at a time, such as a WebSocket. Its
+   * calls keep their order.
+   */
   readonly client?: Pipeline | undefined;
-  /** Stands for any other connection. Its writes form one flow in the write queue. */
+  /**
+   * Identifies the connection if `client` is not set. The write queue treats the writes of one
+   * connection as one flow.
+   */
   readonly connection?: object | undefined;
 }
 
@@ -92,9 +100,9 @@ export interface StoreView extends StateSnapshot {
   readonly storeId: string | null;
 }
 
-/** Options of a capture. */
+/** Options for capturing the state for a backup. */
 export interface CaptureOptions extends TimeLimit {
-  /** The read whose state to return; a linearizable one if not given. */
+  /** The consistency of the read that captures the state; linearizable by default. */
   readonly consistency?: "linearizable" | "stale";
 }
 
@@ -116,13 +124,16 @@ export interface NewLeader {
 export interface Membership {
   /** The log index of the configuration. */
   readonly index: number;
-  /** Whether the node knows it to be committed. */
+  /** Whether the node knows that this configuration is committed. */
   readonly isCommitted: boolean;
   /** The present members and their roles. */
   readonly configuration: Configuration;
 }
 
-/** The process that asks to heal at a URL, null if another answers there, or the reason why none does. */
+/**
+ * The result of probing a URL. `run` is the id of the process there if it asks to heal, and null
+ * for any other process. `reason` says why nothing responded.
+ */
 export type RunAtUrl = { readonly run: string | null } | { readonly reason: string };
 
 /** The services of a node. */
@@ -133,9 +144,12 @@ export interface Services<Service = StoreService> {
   readonly reports: ReportService;
 }
 
-/** The parts of any node that admit a request, and that the headers of its response name. */
+/**
+ * What request handling needs from a node with any state machine: permission checks, memory limits,
+ * and the facts for response headers.
+ */
 export interface ServingNode {
-  /** The source of its time, randomness and files. */
+  /** The node's access to time, randomness and files. */
   readonly host: Host;
   readonly nodeId: string;
   readonly clusterId: string;
@@ -144,8 +158,9 @@ export interface ServingNode {
   /** Whether the node has begun to shut down. */
   readonly isStopping: boolean;
   /**
-   * The leader whose writes reach this node; null if it knows none, or follows one while its own disk
-   * hangs. The node may then miss revisions, so watches and waiting calls should move to another.
+   * The leader whose writes reach this node. It is null if the node knows no leader, or follows one
+   * while its own disk hangs. The node may then miss revisions, so watches and waiting calls should
+   * move to another node.
    */
   readonly servingLeaderId: NodeId | null;
   /** Checks the permissions of callers. */
@@ -160,10 +175,13 @@ export interface ServingNode {
   /** Calls back when a read with this consistency may see the node's state. */
   readThen(consistency: ReadConsistency, options: CallOptions, callbacks: Callbacks<unknown>): void;
 
-  /** Returns the memory that a view of the present state keeps alive while a response sends it. */
+  /**
+   * Returns a `Pin`, which accounts for the memory that a view of the current state keeps alive
+   * while a response is sent from it.
+   */
   pinView(): Pin;
 
-  /** Returns the node's view of itself. */
+  /** Returns the node's own status, such as its role, term, leader and log indexes. */
   status(): NodeStatus;
 
   /** Returns all members in order of their ids. */
@@ -175,9 +193,9 @@ export interface ServingNode {
 
 /** Writes, reads and watches the key-value store. */
 export interface StoreService extends ServingNode {
-  /** The memory of its store. */
+  /** The memory use and quota of the store. */
   readonly memory: MemoryJson;
-  /** The version of its state. */
+  /** The cluster version, which decides the commands and data formats that the state may have. */
   readonly clusterVersion: number;
 
   /**
@@ -203,7 +221,7 @@ export interface StoreService extends ServingNode {
 /** Serves administrative requests. */
 export interface AdminService {
   /**
-   * Returns the state that a read sees. It does not change while it is read.
+   * Makes a read, and returns an immutable view of the whole state, as a backup needs it.
    *
    * @throws {ApiError} if the read fails
    */
@@ -224,7 +242,7 @@ export interface AdminService {
    */
   compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">>;
 
-  /** Asks which process answers at a URL. */
+  /** Probes a URL to find out which process responds there, to verify a request to heal. */
   runAt(url: string, limit: TimeLimit): Promise<RunAtUrl>;
 
   /**
@@ -245,7 +263,7 @@ export interface AdminService {
 
 /** Describes the node and its cluster. */
 export interface ReportService {
-  /** Whether the node lost its state to damage and has not received a snapshot yet. */
+  /** Whether the node lost its state to corruption and has not received a snapshot yet. */
   readonly isStateLost: boolean;
 
   /** Returns the node's health. With `needsLeader: false`, it is enough that it can serve stale reads. */
@@ -255,7 +273,7 @@ export interface ReportService {
   metrics(): Promise<string>;
 
   /**
-   * Asks every member for its status; one that does not answer has none.
+   * Asks every member for its status. A member that does not respond is listed as unreachable.
    *
    * @throws {ApiError} if the node stops, or too many of these calls are pending
    */
@@ -267,6 +285,9 @@ export interface ReportService {
   /** Returns the last status of a member's machine; null if it has reported none. */
   hostStatus(member: NodeId): HostJson | null;
 
-  /** Returns what a learner lacks; undefined for a voter, and for a learner that is meant to stay one. */
+  /**
+   * Returns what a learner is waiting for: a `connection`, the `log` or a larger `quota`. It is
+   * undefined for a voter, and for a learner that is meant to stay one and has enough memory.
+   */
   learnerWait(member: NodeId, configuration: Configuration): MemberJson["waitsFor"];
 }

@@ -28,16 +28,19 @@ import { auth, authenticate } from "../operations/auth.ts";
 import { PendingRequest } from "./pending_request.ts";
 import { cancel, watch, watchCall } from "../operations/watch.ts";
 
-/** The node, and the bounds of a connection. */
+/** The services, limits and callbacks of one WebSocket connection. */
 export interface ConnectionOptions extends Services {
-  /** The client, as its handshake names it. */
+  /** The caller that the WebSocket handshake has identified. */
   readonly caller: Caller;
   readonly limits: WebSocketLimits;
   /** The operations by the `op` of a message. */
   readonly operations: ReadonlyMap<string, MessageOperation>;
-  /** Whether all clients together have so much unread that the reads of slow clients wait. */
+  /**
+   * Whether all clients together have so many unread response bytes that the read requests of slow
+   * clients must wait.
+   */
   readonly isCrowded: () => boolean;
-  /** The unread bytes above which the requests of this client are refused. */
+  /** If this client has more unread response bytes than this, its requests are refused. */
   readonly refusedAboveBytes: number;
   /** Receives unexpected errors. */
   readonly onInternalError: (thrown: unknown) => void;
@@ -45,7 +48,7 @@ export interface ConnectionOptions extends Services {
   readonly onEnd: () => void;
 }
 
-/** A client's connection. */
+/** Serves the requests and watches of one WebSocket client. */
 export class Connection {
   readonly #socket: ClientSocket;
   readonly #options: ConnectionOptions & { readonly connection: object };
@@ -110,7 +113,7 @@ export class Connection {
     return this.#outgoing.unreadBytes + this.#writingBytes;
   }
 
-  /** The client, as its handshake or its last `authenticate` names it. */
+  /** The caller, as identified by the handshake or by the last `authenticate` message. */
   get caller(): Caller {
     return this.#caller;
   }
@@ -120,12 +123,14 @@ export class Connection {
     return this.#pendingBytes;
   }
 
-  /** The number of watches. */
   get watchCount(): number {
     return this.#watches.size;
   }
 
-  /** Sends a message that answers no request, before all other messages of this turn. */
+  /**
+   * Sends a message that is not a response to a request, before all other messages of this
+   * event-loop turn.
+   */
   announce(message: string): void {
     this.#outgoing.send(message, "first");
   }
@@ -191,7 +196,7 @@ export class Connection {
     } catch (thrown) {
       this.#fail(id, thrown);
     } finally {
-      // Not earlier, so that `authenticate` counts for the token that it brings.
+      // Counted last, so that `authenticate` counts for the token that it brings.
       this.#countRequest();
     }
   }
@@ -229,8 +234,8 @@ export class Connection {
   }
 
   /**
-   * Checks again before the response is created: a thousand reads that end in one turn could create a
-   * gigabyte.
+   * Wraps a read so that the client's unread responses are checked again just before the response
+   * is created. A thousand reads that end in one event-loop turn could otherwise create a gigabyte.
    */
   #unlessUnread(call: ReadCall): ReadCall {
     const respond: ReadCall["respond"] = (reader, context) => {
@@ -244,7 +249,8 @@ export class Connection {
   onResponse(request: PendingRequest, response: ServiceResponse, served?: ResponseInfo): void {
     const { json, valueBytes = LIMITS.commitAnswerBytesMax } = response;
     if (typeof json === "string") return this.#respond(request, json, { response, served });
-    // A thousand that end in one turn could take gigabytes while they wait to be written.
+    // Write it at once: a thousand responses of one turn could take gigabytes while they wait to be
+    // written.
     if (this.#writing >= WRITING_MAX) {
       return this.#respond(request, finishSteps(json), { response, served });
     }
@@ -361,15 +367,16 @@ export class Connection {
       this.#pendingBytes >= requestBytesMax / 2 || this.#incoming.waitingUnits > READ_AHEAD_UNITS;
   }
 
-  /** Whether the client has so much unread that its requests are refused. */
+  /** Whether the client has so many unread response bytes that its requests are refused. */
   #isUnread(): boolean {
     return this.unreadBytes > this.#options.refusedAboveBytes;
   }
 
   /**
-   * Whether reads wait until the client has taken its earlier responses.
+   * Whether read requests must wait until the client has received its earlier responses.
    *
-   * @throws {ApiError} `overloaded` if they are refused
+   * @throws {ApiError} `overloaded` if the client is so far behind that they are refused, or has
+   *   disconnected
    */
   #mustReadsWait(): boolean {
     if (this.#isEnded || this.#isUnread()) throw unreadFailure();
@@ -402,10 +409,13 @@ export class Connection {
 /** The node stops reading a socket whose waiting frames have more characters. */
 const READ_AHEAD_UNITS = 65_536;
 
-/** Bytes of waiting frames, as a multiple of the limit for the bytes of pending requests. */
+/** The socket is closed if its unprocessed frames exceed this multiple of `requestBytesMax`. */
 const WAITING_SHARE = 4;
 
-/** Most large responses of a connection that are written at the same time, a slice in each turn. */
+/**
+ * The maximum number of large responses per connection whose JSON is written incrementally at the
+ * same time. Further ones are written at once.
+ */
 const WRITING_MAX = 4;
 
 const WITHOUT_TOKEN_MS_MAX = 10_000;

@@ -15,20 +15,25 @@ import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import { STEP_WORK, workOfBytes } from "../steps.ts";
 import type { Outgoing } from "./outgoing.ts";
 
-/** The messages for a client, as its watches use them. */
+/** The part of a connection's `Outgoing` that its watches use to send messages. */
 export type WatchSink = Pick<Outgoing, "isCongested" | "drained" | "sendWithOthers">;
 
 interface SocketWatch extends Pick<Watch, "bookmarkMs"> {
   readonly id: number;
   group: Group;
-  /** The revision after which it has joined its group. */
+  /**
+   * The revision that the watch had already received when it joined its group. It gets only later ones.
+   */
   joinRevision: number;
-  /** The time of its last message. */
+  /** When the watch was last sent a message, for timing its bookmarks. */
   sentAtMs: number;
 }
 
 interface Group extends RangeWatch {
-  /** Names its keys and the form of its events. */
+  /**
+   * A string that encodes the group's key range and event options. Groups with the same string can
+   * be merged.
+   */
   readonly scope: string;
   readonly watches: Set<SocketWatch>;
 }
@@ -39,12 +44,12 @@ export class ConnectionWatches {
   readonly #outgoing: WatchSink;
   readonly #session: WatchSession<string, Group>;
   readonly #watches = new Map<number, SocketWatch>();
-  /** The group of each scope that others may join. */
+  /** For each scope, the group that other watches may join. */
   readonly #open = new Map<string, Group>();
   #groupIdNext = 0;
-  /** The group in which some watches are still to get a message. */
+  /** The group whose current message has not been sent to all of its watches yet. */
   #sending: Group | null = null;
-  /** The work of sending since the last pause. */
+  /** The work units spent on sending since the last pause. */
   #work = 0;
   /** The ids of watches whose first revision the node does not know yet. */
   readonly #starting = new Set<number>();
@@ -66,7 +71,10 @@ export class ConnectionWatches {
     return this.#watches.has(id);
   }
 
-  /** Counts a watch that the client has asked for. */
+  /**
+   * Registers a requested watch whose first revision is not known yet, so that it counts towards
+   * the limit and can be cancelled.
+   */
   expect(id: number): void {
     this.#starting.add(id);
   }
@@ -162,7 +170,10 @@ export class ConnectionWatches {
     this.#outgoing.sendWithOthers(`{"watch":${id},${fields}`);
   }
 
-  /** Moves the watches of an up-to-date group into another one that has their scope and their revision. */
+  /**
+   * Merges an up-to-date group into another that has the same scope and is at the same revision, if
+   * there is one.
+   */
   #merge(group: Group): void {
     const open = this.#open.get(group.scope);
     if (open === group || !group.isCurrent || group.watches.size === 0) return;
@@ -211,7 +222,7 @@ export class ConnectionWatches {
   }
 }
 
-/** Returns the text of an object after its opening brace. */
+/** Strips the opening brace from the JSON of an object, so that another member can be put in front. */
 function fieldsOf(json: string): string {
   return json.slice(1);
 }
@@ -222,7 +233,7 @@ const FORMAT: WatchFormat<string> = {
   build: eventsMessage,
 };
 
-/** The work of sending a message, besides that for its bytes. */
+/** The work units that the scheduler counts for sending a message, besides those for its bytes. */
 const MESSAGE_WORK = 2;
 
 /** The shortest time between two rounds of bookmarks. */

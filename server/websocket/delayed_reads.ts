@@ -15,13 +15,17 @@ export class DelayedReads {
   readonly #mustWait: () => boolean;
   #last: Promise<unknown> = Promise.resolve();
 
-  /** @param mustWait Returns whether the client is still behind. It throws to refuse a read. */
+  /**
+   * @param mustWait Returns whether the client still has too many unread responses. It throws to
+   *   refuse a read.
+   */
   constructor(mustWait: () => boolean) {
     this.#mustWait = mustWait;
   }
 
   /**
-   * Delays a read for which the node's state is already fresh enough.
+   * Delays a read that has passed its consistency check until the client has received its earlier
+   * responses.
    *
    * @throws {ApiError} `overloaded` after its time limit
    */
@@ -46,7 +50,7 @@ export class DelayedReads {
   }
 }
 
-/** Returns the failure of a request whose client has too much unread. */
+/** Returns the `overloaded` failure for a client that has too many unread responses. */
 export function unreadFailure(): ApiError {
   return new ApiError("overloaded", "The client has not read enough of its responses.");
 }

@@ -9,18 +9,18 @@ import type { Host } from "../host/host.ts";
 /** A frame that was parsed. */
 export interface Frame {
   readonly input: JsonInput;
-  /** The share of each message in its size. */
+  /** The average size of a message in this frame, which is what each of them is counted as. */
   readonly messageBytes: number;
   readonly isLarge: boolean;
 }
 
-/** The limits of the frames, and their receivers. */
+/** The limits and callbacks of `Incoming`. */
 export interface IncomingOptions {
   readonly host: Host;
   readonly budget: ByteBudget;
   readonly frameMessagesMax: number;
   readonly onMessage: (message: unknown, frame: Frame) => void;
-  /** Receives the error of a frame that is no JSON or has too many messages. */
+  /** Receives the error of a frame that is not JSON or has too many messages. */
   readonly onUnreadable: (thrown: unknown) => void;
   /** Called if the node has found no memory for a frame in time. */
   readonly onOverloaded: () => void;
@@ -28,23 +28,29 @@ export interface IncomingOptions {
   readonly onDrained: () => void;
 }
 
-/** The cost of a frame besides its characters. */
+/** The overhead that each waiting frame counts for, in addition to its length in characters. */
 const FRAME_UNITS = 128;
 /** The messages of a small frame that start in one step. */
 const STEP_MESSAGES = 32;
-/** The work that a client gets outside the scheduler, once in each `PERIOD_MS`. */
+/**
+ * A client's frames may be processed immediately, outside the scheduler, for this long in each
+ * `PERIOD_MS`.
+ */
 const AT_ONCE_MS = 2;
 const PERIOD_MS = 4;
 
-/** The frames of one client. */
+/** Queues and parses the WebSocket frames of one client, and starts their messages in order. */
 export class Incoming {
   readonly #options: IncomingOptions;
   #waiting: string[] = [];
   #waitingUnits = 0;
   #budgetBytes = 0;
-  /** The work on the waiting frames; null if there are none. */
+  /** The generator that is processing the waiting frames; null if there are none. */
   #steps: Iterator<void> | null = null;
-  /** Resolves when the last frame has its memory; null if it has. */
+  /**
+   * Resolves when the newest frame has got its memory from the budget; null if no frame waits for
+   * memory.
+   */
   #admission: Promise<void> | null = null;
   #isEnded = false;
   #periodStartMs = -Infinity;
@@ -54,7 +60,7 @@ export class Incoming {
     this.#options = options;
   }
 
-  /** The characters of all waiting frames, and a constant for each frame. */
+  /** The size of the unprocessed frames: their characters, plus `FRAME_UNITS` for each. */
   get waitingUnits(): number {
     return this.#waitingUnits;
   }
@@ -133,7 +139,7 @@ export class Incoming {
       } catch (thrown) {
         this.#options.onUnreadable(thrown);
       }
-      // The message has ended the connection.
+      // A message of this frame has ended the connection.
       if (this.#steps === null) return;
       this.#waitingUnits -= text.length + FRAME_UNITS;
       this.#budgetBytes -= budgetBytesOf(text.length);

@@ -4,7 +4,7 @@ import { LIMITS } from "@raftkv/core";
 
 /** The limits of one socket, which its client receives in the first message. */
 export interface WebSocketLimits {
-  /** Largest frame from the client in bytes. */
+  /** The maximum size of a frame from the client, in bytes. */
   readonly messageBytesMax: number;
   /** Most messages in a frame from the client. */
   readonly frameMessagesMax: number;
@@ -12,14 +12,17 @@ export interface WebSocketLimits {
   readonly requestsMax: number;
   /** Most bytes of pending requests; more are refused as `overloaded`. A lone request is exempt. */
   readonly requestBytesMax: number;
-  /** Most watches. */
+  /** The maximum number of watches on one socket. */
   readonly watchesMax: number;
   /**
    * Most bytes that the client may leave unread: with more, the node ends the connection. From a quarter
    * of this on, new requests and pending read requests fail as `overloaded`.
    */
   readonly unreadBytesMax: number;
-  /** The longest time that a client with much unread may read nothing, in milliseconds. */
+  /**
+   * How long a client with a large backlog of unread messages may read nothing before it is
+   * disconnected, in milliseconds.
+   */
   readonly unreadMsMax: number;
 }
 

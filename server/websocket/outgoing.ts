@@ -11,15 +11,21 @@ type SendingSocket = Pick<ClientSocket, "bufferedBytes" | "send">;
 export interface OutgoingOptions {
   readonly host: Pick<Host, "clock" | "scheduler">;
   readonly limits: WebSocketLimits;
-  /** The client reads less than it is sent. */
+  /** Called when the client reads more slowly than messages are sent to it. */
   readonly onCongested: () => void;
-  /** The client has read most of it. */
+  /** Called when the client has read most of its backlog. */
   readonly onDrained: () => void;
-  /** The client has stopped reading: the connection must end. */
+  /**
+   * Called when the client has stopped reading, or its backlog exceeds the limit. The connection
+   * must end.
+   */
   readonly onOverrun: () => void;
 }
 
-/** The messages for one client. */
+/**
+ * Batches the outgoing messages of one WebSocket client into frames, and detects a client that
+ * reads too slowly.
+ */
 export class Outgoing {
   readonly #socket: SendingSocket;
   readonly #options: OutgoingOptions;
@@ -28,7 +34,10 @@ export class Outgoing {
   #isFlushing = false;
   #isFlushingLater = false;
   #isEnded = false;
-  /** Checks whether the client has read something, since sockets have no event for it. */
+  /**
+   * The timer that polls whether a congested client has read anything, since sockets have no event
+   * for that.
+   */
   #timer: Timer | null = null;
   #leastBytes = Infinity;
   #takenAtMs = 0;
@@ -46,24 +55,29 @@ export class Outgoing {
     return this.#socket.bufferedBytes + this.#collectedBytes;
   }
 
-  /** Whether the client has more unread than a client that is merely slow. */
+  /** Whether the client's unread bytes exceed `CONGESTED_BYTES`. */
   get isBehind(): boolean {
     return this.unreadBytes > CONGESTED_BYTES;
   }
 
-  /** Whether messages should wait. After `true`, `onDrained` follows when they need not wait. */
+  /**
+   * Whether senders should hold back messages. Once this has returned true, `onDrained` is called
+   * when they may send again.
+   */
   get isCongested(): boolean {
     const isCongested = this.#timer !== null || this.isBehind;
     this.#isAwaited ||= isCongested;
     return isCongested;
   }
 
-  /** Resolves when messages need wait no longer; to be called while they should. */
+  /** Resolves when messages may be sent again. Call it only while `isCongested` is true. */
   drained(): Promise<void> {
     return (this.#drained ??= Promise.withResolvers()).promise;
   }
 
-  /** Adds a message before or after the others of this turn. */
+  /**
+   * Queues a message before or after the others of this event-loop turn, and sends them in a microtask.
+   */
   send(message: string, position: "first" | "last" = "last"): void {
     this.#collect(message, position);
     if (this.#isFlushing) return;
@@ -74,7 +88,10 @@ export class Outgoing {
     });
   }
 
-  /** Adds a message that may wait for those of later microtasks. */
+  /**
+   * Queues a message that may wait for the next time slice of the scheduler, so that it shares a
+   * frame with more messages.
+   */
   sendWithOthers(message: string): void {
     this.#collect(message, "last");
     if (this.#isFlushingLater) return;
@@ -113,7 +130,7 @@ export class Outgoing {
     if (position === "last") this.#messages.push(message);
     else this.#messages.unshift(message);
     this.#collectedBytes += message.length;
-    // Not only at the end of the turn: one turn can end a thousand requests.
+    // Flush before the end of the turn, since one turn can complete a thousand requests.
     if (this.#collectedBytes > FRAME_BYTES) this.flush();
   }
 
@@ -152,7 +169,7 @@ export class Outgoing {
   }
 }
 
-/** With more unread bytes the watches of the client pause. */
+/** A client with more unread bytes than this is congested, and its watches pause. */
 const CONGESTED_BYTES = 1_048_576;
 /** The size at which a frame is sent before the turn ends. */
 const FRAME_BYTES = 262_144;

@@ -1,4 +1,4 @@
-// A request of a socket, until its response is sent.
+// A WebSocket request, from its arrival until its response is sent.
 
 import { FAILURES } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
@@ -14,7 +14,10 @@ export interface Responder extends Pipeline {
   onFailure(request: PendingRequest, thrown: unknown): void;
 }
 
-/** A request without a response. */
+/**
+ * A WebSocket request in progress. When it ends, it records its metrics and passes the result to
+ * its connection.
+ */
 export class PendingRequest implements PendingCall<ServiceResponse> {
   readonly id: number;
   readonly sizeBytes: number;

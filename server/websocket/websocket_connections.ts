@@ -11,15 +11,17 @@ import { ANONYMOUS, type Caller } from "@raftkv/core/kv";
 export interface WebSocketConnectionsOptions {
   /** Receives unexpected errors. */
   readonly onInternalError: (thrown: unknown) => void;
-  /** The operations, if there are more than those of the table. */
+  /** The operations by `op`, if the node offers more than `SOCKET_OPERATIONS`. */
   readonly operations?: ConnectionOptions["operations"];
   /** The limits of one client. */
   readonly limits?: WebSocketLimits;
-  /** Most bytes that all clients together may leave unread before the reads of slow ones wait. */
+  /**
+   * If all clients together have more unread bytes than this, the read requests of slow clients wait.
+   */
   readonly allUnreadBytesMax?: number;
 }
 
-/** The connections of a node. */
+/** Manages all client WebSocket connections of a node. */
 export class WebSocketConnections {
   readonly #services: Services;
   readonly #service: StoreService;
@@ -56,7 +58,7 @@ export class WebSocketConnections {
     return bytes;
   }
 
-  /** The number of their watches. */
+  /** The total number of watches on all connections. */
   get watchCount(): number {
     return this.#connections.values().reduce((sum, { watchCount }) => sum + watchCount, 0);
   }
@@ -77,7 +79,10 @@ export class WebSocketConnections {
     this.#connections.add(connection);
   }
 
-  /** Checks the tokens, and tells all clients of a new leader, new members or the store's id. */
+  /**
+   * A periodic check. It closes the connections that have had no valid token for a while, and tells
+   * all clients of a new leader, new members or the store's id.
+   */
   review(): void {
     if (this.#connections.size === 0) return;
     this.#checkTokens();
@@ -91,7 +96,10 @@ export class WebSocketConnections {
     for (const connection of this.#connections) connection.close(1012, "The node is shutting down");
   }
 
-  /** A token also ends without an entry of the log: by time, and with the node's files. */
+  /**
+   * Checks each connection's token, at most every `TOKEN_CHECK_MS`. A token can become invalid
+   * without a log entry: it expires, or the node's credential files change.
+   */
   #checkTokens(): void {
     const nowMs = this.#service.host.clock.nowMs();
     if (nowMs - this.#checkedMs < TOKEN_CHECK_MS) return;

@@ -2,15 +2,16 @@
 
 import { ApiError, CompactedFailure, type FailureBody } from "@raftkv/core/api";
 
-/** A failure that was the response to an earlier attempt of the same write. */
+/** The failure of an earlier attempt of a write, which is returned again for a retry. */
 export class ReplayedFailure extends ApiError {
-  /** Creates it from the first failure. */
   constructor({ code, message, outcome }: ApiError) {
     super(code, message, outcome);
   }
 }
 
-/** Returns the error that a client gets. Clients learn nothing about unexpected errors. */
+/**
+ * Returns the error that a client gets. Anything but an `ApiError` becomes `internal`, without details.
+ */
 export function apiErrorOf(thrown: unknown): ApiError {
   return thrown instanceof ApiError ? thrown : new ApiError("internal");
 }

@@ -29,21 +29,30 @@ import type { Pipeline } from "../../flow/mod.ts";
 
 /** A response, the same over HTTP and WebSocket. */
 export interface ServiceResponse {
-  /** The body over HTTP, and the `result` of a message. A large one is still to be written. */
+  /**
+   * The JSON of the HTTP body, or of the `result` of a WebSocket message. A large one is a
+   * generator that still has to write it.
+   */
   readonly json: ChunkedText;
-  /** The same text, if it is large and can be read part by part from a view of the store. */
+  /**
+   * The same JSON in short parts, for streaming. Present if it is large and can be read from an
+   * immutable view of the store.
+   */
   readonly parts?: Iterable<string>;
-  /** The size of the value that `json` holds until it is written, if it is that of one key. */
+  /** For the read of one key: the size of the value that `json` keeps in memory until it is written. */
   readonly valueBytes?: number;
-  /** The revision that it reflects; the node's present one if not given. */
+  /** The store revision that the response reflects; by default the node's current revision. */
   readonly revision?: number;
-  /** The `modRevision` of the single key that it is about, for the entity tag. */
+  /** If the response is about one key: its `modRevision`, which becomes the entity tag. */
   readonly modRevision?: number;
   /** Whether it is the response to an earlier attempt of the same request. */
   readonly replayed?: true;
 }
 
-/** A call of the node, and how its result becomes a response. */
+/**
+ * What a request asks the node to do, whichever protocol it came by, and how the result becomes a
+ * response.
+ */
 export type ServiceCall<Result = ServiceResponse> =
   | ProposeCall<Result>
   | ReadCall<Result>
@@ -54,30 +63,36 @@ export type ClusterCall<Result = ServiceResponse> =
   | ReadCall<Result, ServingNode, unknown>
   | NodeCall<Result, ServingNode>;
 
-/** Appends a command to the log. */
+/** A call that proposes a command to the Raft log. */
 export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
   readonly kind: "propose";
   readonly command: Command;
   /** Creates the response once the command is applied. */
   readonly respond: (accepted: Accepted) => Result;
-  /** The time limit of a linearizable read before the call, so that the latest state decides. */
+  /**
+   * If set, the node first makes a linearizable read with this timeout, so that the checks before
+   * the proposal see the latest state.
+   */
   readonly confirmMs?: number;
   /**
-   * Runs before the proposal, if the caller may make it. It throws to refuse the command. It returns a
-   * response if the command is needless, and else null.
+   * Runs after the permission check and before the proposal. It throws to refuse the command,
+   * returns a response if the command is unnecessary, and else returns null.
    */
   readonly precheck?: (context: CallContext) => Result | null;
-  /** Returns the call to make instead, if its command depends on the date. */
+  /**
+   * For a command that depends on the wall-clock time: returns the call to make instead, given the
+   * current time.
+   */
   readonly atDate?: (dateMs: number) => ProposeCall<Result>;
 }
 
-/** Reads the store. */
+/** A call that reads the state machine. */
 export interface ReadCall<Result = ServiceResponse, Service = StoreService, Reader = KvReader>
   extends CallOptions {
   readonly kind: "read";
   /** The permissions that the caller needs. */
   readonly needs: Permission | readonly Permission[];
-  /** A read needs no other read before it. */
+  /** Never set, since a read needs no confirming read before it. */
   readonly confirmMs?: never;
   /** The consistency of the read. */
   readonly freshness: ReadConsistency;
@@ -85,20 +100,26 @@ export interface ReadCall<Result = ServiceResponse, Service = StoreService, Read
   readonly respond: (reader: Reader, context: CallContext<Service>) => Result | Promise<Result>;
 }
 
-/** Asks the node about itself or its cluster. */
+/**
+ * A call that runs a function on the node instead of reading the store or proposing a command, such
+ * as a status request or a membership change.
+ */
 export interface NodeCall<Result = ServiceResponse, Service = StoreService> {
   readonly kind: "node";
   /** The permission that the caller needs. */
   readonly needs: Permission;
-  /** The time limit of a linearizable read before the call, so that the latest tokens decide. */
+  /**
+   * If set, the node first makes a linearizable read with this timeout, so that the permission
+   * check sees the latest tokens.
+   */
   readonly confirmMs?: number;
-  /** The line that the audit log of this node gets when the call begins. */
+  /** The action to record in this node's audit log when the call begins. */
   readonly audited?: Action;
   /** Creates the response. */
   readonly respond: (service: Service, caller: Caller) => Result | Promise<Result>;
 }
 
-/** The node of a call, and its caller. */
+/** The service that executes a call, and the caller. */
 export interface CallContext<Service = StoreService> {
   readonly service: Service;
   readonly caller: Caller;
@@ -107,7 +128,9 @@ export interface CallContext<Service = StoreService> {
 /** The caller of a call, and the callbacks for its end. */
 export interface PendingCall<Result> extends Callbacks<Result> {
   readonly caller: Caller;
-  /** The connection whose writes keep their order. */
+  /**
+   * The client's pipelined connection, if it has one. The writes of such a connection keep their order.
+   */
   readonly client?: Pipeline | undefined;
 }
 
@@ -118,8 +141,8 @@ type TokenChecker = Pick<ServingNode, "guard" | "readThen">;
 export type Accepted = Exclude<CommandResult, Refused>;
 
 /**
- * Executes a call if its caller may, with callbacks, which cost less than a promise for each of many
- * messages. Every call of every interface passes here once.
+ * Checks the caller's permissions, and executes a call. Every call of every protocol passes through
+ * here once. It takes callbacks, which cost less than a promise for each of many messages.
  */
 export function start<Result>(
   service: StoreService,
@@ -138,8 +161,8 @@ export function start<Result>(
 }
 
 /**
- * Calls back if the caller has a valid token or needs none. An interface asks this before it reads a large
- * request, whose call it does not know yet.
+ * Resolves `pending` if the caller has a valid token or needs none, and else rejects it. Protocols
+ * use this before they read a large request, when they do not know its call yet.
  */
 export function requireTokenThen(service: TokenChecker, pending: PendingCall<void>): void {
   const denial = service.guard.check(pending.caller, ANY_TOKEN);
@@ -158,18 +181,24 @@ export function requireToken(service: TokenChecker, caller: Caller): Promise<voi
 
 const ANY_TOKEN: readonly Permission[] = [{ kind: "token" }];
 
-/** The time limit of the read that confirms the tokens, for calls that have none. */
+/**
+ * The timeout of the linearizable read that confirms a denial, for a `NodeCall` without a timeout
+ * of its own.
+ */
 const CONFIRM_MS = 1_000;
 
 /** A check of permissions that waits for the latest tokens and roles. */
 interface Confirmation {
   readonly needs: readonly Permission[];
-  /** The result of the check by the node's present state. */
+  /** The failure of the permission check on the node's current state; null if it passed. */
   readonly denial: ApiError | null;
   readonly timeoutMs: number;
 }
 
-/** Checks again after a linearizable read: the node may not have applied the latest tokens and roles. */
+/**
+ * Checks permissions again after a linearizable read, since the node may not have applied the
+ * latest tokens and roles.
+ */
 function confirmPermissions(
   service: TokenChecker,
   { needs, denial, timeoutMs }: Confirmation,
@@ -208,7 +237,10 @@ export function needsOf(call: ServiceCall<unknown>): readonly Permission[] {
   return "kind" in needs ? [needs] : needs;
 }
 
-/** Executes a call. The store checks a command again where it applies it, and this a read where it reads. */
+/**
+ * Executes a call whose permissions were checked. They are checked once more when it takes effect:
+ * by the store when it applies a command, and here when a read sees the state.
+ */
 function run<Result>(
   service: StoreService,
   call: ServiceCall<Result>,
@@ -293,7 +325,8 @@ export function execute<Result>(
   caller: Caller,
 ): Promise<Executed<Result>> {
   return new Promise((resolve, reject) =>
-    // The overloads give a call that uses the store only to a service that has one.
+    // The cast is safe: the overloads allow a call that uses the store only with a service that has
+    // one.
     start(service as StoreService, call, {
       caller,
       resolve: (result, served = {}) => resolve({ result, served }),
@@ -303,8 +336,8 @@ export function execute<Result>(
 }
 
 /**
- * Repeats a read that was executed, and whose result the node has dropped. The caller must still have its
- * permissions when the node reads.
+ * Executes a read a second time, after the node has dropped its first result. The caller's
+ * permissions are checked again when the node reads.
  *
  * @throws {ApiError} if it is refused or times out
  */
@@ -324,7 +357,6 @@ export function repeatRead<Result>(
 
 /** The result of a call. */
 export interface Executed<Result = ServiceResponse> {
-  /** The response. */
   readonly result: Result;
   /** Details of how the node served it. */
   readonly served: ResponseInfo;
@@ -348,7 +380,7 @@ function finish<Result>(
   );
 }
 
-/** Throws, since a command cannot have a result of this kind. */
+/** Throws a `TypeError` for a result of a kind that its command can never have. */
 export function unexpected(result: Accepted): never {
   throw new TypeError(`Cannot use the result of a command: It is of kind ${result.kind}`);
 }

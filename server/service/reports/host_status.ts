@@ -5,7 +5,10 @@ import type { HostJson } from "@raftkv/core/api";
 import type { ContentStatus } from "@raftkv/core/replica";
 import type { NodeGauges, ReportSources } from "./sources.ts";
 
-/** Returns the status of the node's machine, without waiting for its disk; null without gauges. */
+/**
+ * Returns the status of the node's machine, without waiting for its disk; null if `sources.node` is
+ * absent.
+ */
 export function hostStatusOf(sources: ReportSources): HostJson | null {
   const { service, replica: { isShortOfRoom, contents }, quota } = sources;
   const { host, monitor, guard, stateBytes, unsavedState } = service;
@@ -49,7 +52,10 @@ function differenceIn({ difference, agreement }: ContentStatus): Pick<HostJson, 
   return { difference: { sides, hasMajority: difference.hasMajority, ...agreed } };
 }
 
-/** Returns the space that log and snapshots may need: the rule of docs/sizing.md, Disk. */
+/**
+ * Returns the disk space that the log and the snapshots may need, by the rule under "Disk" in
+ * docs/sizing.md.
+ */
 export function diskBoundBytesOf(
   { snapshotLogBytesMin }: Pick<NodeGauges, "snapshotLogBytesMin">,
   stateBytes: number,

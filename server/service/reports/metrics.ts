@@ -15,7 +15,10 @@ import type { Monitor } from "../../monitor/monitor.ts";
 import { metric, type Series } from "../../monitor/prometheus.ts";
 import type { Host } from "../../host/host.ts";
 
-/** The longest wait for the peers and the disk. The other metrics matter most when those hang. */
+/**
+ * How long a scrape waits for the peers and the disk. It is short, since the other metrics matter
+ * most when those hang.
+ */
 const WAIT_MS_MAX = 500;
 
 /** Returns all metrics. */
@@ -27,7 +30,8 @@ export async function metricsText(sources: ReportSources): Promise<string> {
     peerMetrics(sources),
     monitor.disk.usedBytes(node?.dataDirectory ?? null, WAIT_MS_MAX),
   ]);
-  // One response of the peers ends all scrapes that wait, and each writes thousands of lines.
+  // Continue in a time slice: one response of the peers resumes all waiting scrapes, and each
+  // writes thousands of lines.
   await host.scheduler.pause();
   return [
     ...consensusMetrics(sources),

@@ -16,7 +16,10 @@ import { clusterBackups, type ReportedService, type ReportSources } from "./sour
 
 const TOKEN_NAMES_MAX = 10;
 
-/** Reads its sources at each call, and keeps no state. */
+/**
+ * Creates a node's health, status and metrics reports. It reads its sources at each call, and keeps
+ * no state.
+ */
 export class NodeReports implements ReportService {
   readonly sources: ReportSources;
 
@@ -135,14 +138,17 @@ export class NodeReports implements ReportService {
   }
 }
 
-/** Returns the first reason that lies with the node itself; null if none does. */
+/** Returns why the node itself cannot serve requests, regardless of the cluster; null if it can. */
 function whyUnavailable({ isRemoved, isStopping, isStateLost }: ReportedService): string | null {
   if (isRemoved) return "removed";
   if (isStopping) return "stopping";
   return isStateLost ? "state_lost" : null;
 }
 
-/** Returns the reason why the node gets no new writes; null if it has none. */
+/**
+ * Returns why no new writes reach this node (no leader, a stalled disk, or no commits); null if
+ * they do.
+ */
 function whyNoWrites(service: ReportedService): string | null {
   if (service.status().leaderId === null) return "no_leader";
   if (service.servingLeaderId === null) return "disk_stalled";

@@ -1,4 +1,4 @@
-// The parts of a node that its reports read. All of them exist before the reports do.
+// The parts of a node that its reports read. They are all created before the reports are.
 
 import type { BackupDirectoryJson, BackupsJson, HostJson, MemoryJson } from "@raftkv/core/api";
 import type { MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
@@ -16,23 +16,23 @@ export interface ReportSources {
   readonly store?: () => StoreGauges;
   readonly quota?: QuotaGauges;
   readonly tokens?: Pick<ExpiringTokens, "list">;
-  /** Null if the node writes no backups. */
+  /** The state of the node's scheduled backups; null if it writes none. */
   readonly backups: { state: BackupState; directory: BackupDirectoryJson | null } | null;
 }
 
-/** The service of a state machine, with the facts that no request needs. */
+/** A `ServingNode` with the further facts that only its reports need. */
 export interface ReportedService extends ServingNode {
-  /** Whether it stops because it is no member. */
+  /** Whether the node is stopping because it is no longer a member of the cluster. */
   readonly isRemoved: boolean;
   readonly isStateLost: boolean;
-  /** Absent for a state machine without a quota. */
+  /** The memory use and quota of the state machine; absent if it has no quota. */
   readonly memory?: MemoryJson;
   /** The approximate size of a snapshot of its state. */
   readonly stateBytes: number;
   readonly clusterVersion: number;
-  /** The version of a program's state machine; absent for any other. */
+  /** The version of a program's own state machine; absent for the key-value store. */
   readonly machineVersion?: number;
-  /** The reason why it cannot save the state of a program's machine; absent if it can. */
+  /** Why the node cannot save a snapshot of a program's own state machine; absent if it can. */
   readonly unsavedState?: HostJson["unsavedState"];
   /** Whether a member is a learner whose quota is too small for the state. */
   lacksMemory(member: NodeId): boolean;
@@ -40,7 +40,7 @@ export interface ReportedService extends ServingNode {
   memberStatuses(limit: TimeLimit): Promise<readonly MemberStatus[]>;
 }
 
-/** The state of the process around a store. */
+/** Current measurements and settings of the node's process, for metrics and status. */
 export interface NodeGauges extends CredentialGauges {
   readonly connections: number;
   readonly connectionsMax: number;
@@ -52,7 +52,7 @@ export interface NodeGauges extends CredentialGauges {
   readonly isReachable: boolean;
 }
 
-/** The state of a store. */
+/** Current measurements of the key-value store, for metrics. */
 export interface StoreGauges {
   readonly keys: number;
   readonly revision: number;
@@ -62,13 +62,13 @@ export interface StoreGauges {
   readonly socketWatches: number;
 }
 
-/** The quota of a node. */
+/** The memory quota of a node. */
 export interface QuotaGauges {
-  /** The quota that it reports. */
+  /** The quota that the node reports to the cluster. */
   readonly bytes: number;
-  /** The quota that fits its memory. */
+  /** The quota that would fit the node's memory. */
   readonly fittingBytes: number;
-  /** Whether it reports more than that, because of the store's size. */
+  /** Whether the node reports a larger quota than `fittingBytes`, because of the store's size. */
   readonly isRaised: boolean;
 }
 

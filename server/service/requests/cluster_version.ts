@@ -1,4 +1,4 @@
-// Keeps the commands of a newer release out of the log until every member reads them.
+// Keeps the commands of a newer release out of the log until every member can read them.
 
 import { ApiError, FAILURES } from "@raftkv/core";
 import { type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
@@ -8,7 +8,9 @@ import { VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
 import type { Host } from "../../host/host.ts";
 import type { Callbacks, TimeLimit } from "../services.ts";
 
-/** The parts of a node that know versions. */
+/**
+ * The parts of a node from which `ClusterVersion` learns the versions of the state and of the members.
+ */
 export interface ClusterVersionOptions {
   readonly host: Host;
   readonly machine: Pick<KvStateMachine, "isExtended" | "version">;
@@ -17,14 +19,14 @@ export interface ClusterVersionOptions {
   readonly protocolVersionWith: (peer: NodeId) => number;
 }
 
-/** A write that waits for a version. */
+/** A write that waits until the cluster has reached the version that it needs. */
 interface Waiting extends Callbacks<TimeLimit> {
   readonly version: number;
   readonly sinceMs: number;
   readonly timeoutMs: number;
 }
 
-/** The most writes that wait. */
+/** The maximum number of writes that may wait for a cluster version. */
 const WAITING_MAX = 256;
 
 /** The version of the cluster, as one node sees it. */
@@ -36,7 +38,10 @@ export class ClusterVersion {
     this.#options = options;
   }
 
-  /** Returns the members that have not said that they read version 2: they are away, or run an older release. */
+  /**
+   * Returns the members that have not confirmed that they can read version 2: they are
+   * disconnected, or run an older release.
+   */
   readonly outdatedMembers = (): readonly string[] => {
     const { machine, replica, protocolVersionWith } = this.#options;
     if (machine.isExtended) return [];
@@ -45,13 +50,19 @@ export class ClusterVersion {
     );
   };
 
-  /** Returns the failure of a command of version 2, or null if every member reads it. */
+  /**
+   * Returns the `members_outdated` failure for a command that needs version 2; null if every member
+   * can read it.
+   */
   readonly outdatedFailure = (): ApiError | null => {
     const outdated = this.outdatedMembers();
     return outdated.length === 0 ? null : membersOutdatedError(outdated);
   };
 
-  /** Whether the cluster lacks the version of deadlines, although no member stands in its way. */
+  /**
+   * Whether the cluster is below the version that adds expiry deadlines, although no member
+   * prevents the upgrade.
+   */
   readonly isUpgrading = (): boolean => {
     const { machine, replica, protocolVersionWith } = this.#options;
     const { deadlines } = STATE_VERSIONS;
@@ -63,9 +74,9 @@ export class ClusterVersion {
   };
 
   /**
-   * Calls back with the remaining time once the node has applied a version. A new cluster commits it when
-   * its last member has connected. The wait takes half of the time at most, so that the reason reaches a
-   * client whose own timer runs.
+   * Waits until the node has applied a cluster version, and calls back with the remaining timeout.
+   * A new cluster commits its version when its last member has connected. The wait takes at most
+   * half of the timeout, so that the error reaches the client before its own timer fires.
    */
   await(version: number, { timeoutMs }: TimeLimit, callbacks: Callbacks<TimeLimit>): void {
     if (this.#waiting.size >= WAITING_MAX) return callbacks.reject(new ApiError("overloaded"));
@@ -77,7 +88,10 @@ export class ClusterVersion {
     });
   }
 
-  /** Ends the waits that are over; to be called after each cycle of the replica. */
+  /**
+   * Resolves the waits whose version is reached, and fails those that have timed out. Call it after
+   * each cycle of the replica's loop.
+   */
   onCycle(): void {
     if (this.#waiting.size === 0) return;
     for (const waiting of this.#waiting) {
@@ -91,7 +105,7 @@ export class ClusterVersion {
     }
   }
 
-  /** Ends all waits: the node stops. */
+  /** Fails all waits with `stopping`. Called when the node shuts down. */
   stop(): void {
     for (const { reject } of this.#waiting) reject(new ApiError("stopping"));
     this.#waiting.clear();

@@ -16,11 +16,11 @@ export interface ReadingNode {
   readonly reader: KvReader;
   readonly events: Pick<RevisionFeed, "reached">;
   readonly isStopping: () => boolean;
-  /** Returns whether the reader is empty because the node lost its state to damage. */
+  /** Returns whether the reader is empty because the node lost its state to corruption. */
   readonly isStateLost: () => boolean;
   /** Returns whether the node has caught up since its start. */
   readonly hasState: () => boolean;
-  /** Resolves when it has. */
+  /** Resolves once the node has caught up since its start. */
   readonly awaitState: (limit: TimeLimit) => Promise<void>;
   readonly host: Host;
   /** Asks the leader for a read index, and calls back when the node has applied it. */
@@ -34,11 +34,15 @@ export interface ReadingNode {
 /** Serves the reads of one node and tracks the age of its state. */
 export class ConsistentReads {
   readonly #node: ReadingNode;
-  /** One read index may end thousands of reads. Each may see any later state as well. */
+  /**
+   * Spreads reads over time, since one read index may release thousands. A delayed read may safely
+   * see a later state.
+   */
   readonly #pacer: Pacer;
   /**
-   * The state has all writes acknowledged before this time of the monotonic clock. Only a read index
-   * moves it: a heartbeat may come from a former leader that does not know of its successor.
+   * The node's state has all writes that were acknowledged before this monotonic time. Only a read
+   * index advances it, since a heartbeat may come from a deposed leader that does not know of its
+   * successor.
    */
   #freshAtMs = -Infinity;
 
@@ -52,7 +56,7 @@ export class ConsistentReads {
     const { consistency, maxStalenessMs = Infinity } = wanted;
     const startMs = this.#node.host.clock.nowMs();
     const isStale = consistency === "stale" && startMs - this.#freshAtMs <= maxStalenessMs;
-    // Without a bound the age may be unknown.
+    // Without `maxStalenessMs`, a stale read is served even if the age of the state is unknown.
     if (isStale || (consistency === "stale" && maxStalenessMs === Infinity)) {
       if (this.#node.isStateLost()) return callbacks.reject(stateLostFailure());
       const served = () => this.#staleInfo(options, startMs);
@@ -65,7 +69,7 @@ export class ConsistentReads {
       resolve: (moments) => {
         this.#freshAtMs = Math.max(this.#freshAtMs, moments.askedAtMs);
         const served = (): ResponseInfo => ({
-          // A quorum may have confirmed a lease read.
+          // A lease read that a quorum has confirmed is reported as linearizable.
           consistency: moments.proof === "lease" ? "lease" : "linearizable",
           ...(options.explain === true
             ? { spans: readSpans(moments, { startMs, endMs: this.#node.host.clock.nowMs() }) }
@@ -111,7 +115,10 @@ export class ConsistentReads {
     });
   }
 
-  /** Lets a read see the state now, or after the work of others if its time lasts until then. */
+  /**
+   * Runs a read now, or queues it if the node is busy. A read whose timeout expires in the queue
+   * fails as `overloaded`.
+   */
   #pace(
     { options, startMs }: { readonly options: CallOptions; readonly startMs: number },
     callbacks: Callbacks<KvReader>,
@@ -128,7 +135,10 @@ export class ConsistentReads {
   }
 }
 
-/** Returns the error of a stale read whose node got no read index, so that its age is unknown. */
+/**
+ * Turns `no_leader` and `timeout` into `too_stale`. It is for a stale read with an age limit that
+ * got no read index, so that the age of the state is unknown.
+ */
 function tooStale(thrown: unknown): unknown {
   const isUnanswered = thrown instanceof ApiError &&
     (thrown.code === "no_leader" || thrown.code === "timeout");

@@ -1,11 +1,11 @@
-// Tells a node's own program when the replica takes one of its writes.
+// Tells the program that embeds a node when one of its writes has been handed to the replica.
 
 import { PendingMap } from "@raftkv/core";
 import { type Command, requestKeyOf, type SessionRef } from "@raftkv/core/kv";
 
 /**
- * Calls back when the replica takes a write of a session. A write that begins after that follows it in the
- * log, unless the first is retried. A session has one listener at a time.
+ * Registers a callback for when a write of a session is handed to the replica. A write that begins
+ * after that follows it in the log, unless the first is retried. A session has one listener at a time.
  *
  * @returns A function that removes the listener. The caller must call it in any case.
  */
@@ -16,7 +16,7 @@ interface Listener {
   readonly callback: () => void;
 }
 
-/** The listeners of one node, by session. */
+/** The callbacks that wait for a write to be handed to the replica, by session. */
 export class ProposalListeners {
   readonly #listeners = new PendingMap<number, Listener>();
 

@@ -1,6 +1,6 @@
-// Hands a command to the replica. If the cluster's version is too old for the command, it waits for
-// a newer one. It then gets the name of its caller, and waits in the write queue if it is costly or
-// many others are under way.
+// Hands a command to the replica. If the cluster's version is too old for the command, it first
+// waits for a newer one. The command is then encoded with its caller, and waits in the write queue
+// if it is costly or many others are in progress.
 
 import { invariant } from "@raftkv/core";
 import { appliedVersionOf, encodeRequest, writeCostOf } from "@raftkv/core/internal";
@@ -23,7 +23,7 @@ import { ownerOf, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
 import { ProposalListeners } from "./proposal_listeners.ts";
 import type { Renewals } from "./renewals.ts";
 
-/** The parts of a node that a command passes. */
+/** The parts of a node that a command passes through on its way to the replica. */
 export interface ProposerOptions {
   readonly host: Host;
   readonly machine: KvStateMachine;
@@ -40,7 +40,10 @@ interface Proposal {
   readonly command: Command;
   readonly options: CallOptions;
   readonly callbacks: Callbacks<CommandResult>;
-  /** Whether the entry names the caller, which it may only if all members read that. */
+  /**
+   * Whether the log entry includes the caller. That is allowed only if all members can read such
+   * entries.
+   */
   readonly namesCaller: boolean;
 }
 
@@ -52,7 +55,7 @@ interface EncodedProposal extends ReplicaRequest<CommandResult> {
 
 /** Proposes the commands of one node's clients. */
 export class Proposer {
-  /** The listeners of the node's own program. */
+  /** The callbacks of the embedding program that wait for its writes to be proposed. */
   readonly listeners = new ProposalListeners();
   readonly #options: ProposerOptions;
 
@@ -79,7 +82,7 @@ export class Proposer {
   #send(proposal: Proposal): void {
     const { renewals, requests } = this.#options;
     const { command, options, callbacks } = proposal;
-    // A command without a caller is the node's own.
+    // A command without a caller is the node's own, and skips the write queue.
     if (requests.isStopping || options.caller === undefined) {
       return requests.send(options, this.#encode(proposal));
     }
@@ -149,7 +152,7 @@ export class Proposer {
     };
   }
 
-  /** Returns a proposal as the queue takes it. */
+  /** Converts an encoded proposal into an item of the write queue. */
   #queued(
     { command, payload, inputOf, resolve, reject }: EncodedProposal,
     { options, cost }: { readonly options: CallOptions; readonly cost: number },
@@ -164,11 +167,12 @@ export class Proposer {
           const respond = () => {
             resolve(reply);
             if (cost < 2 * PROPOSED_COST_MAX || requests.isStopping) onEnd();
-            // The other nodes apply it only now. Without a sleep, a cheap write would meet two such entries.
+            // The other nodes apply this costly entry only now. Without a delay before the next
+            // one, a cheap write would wait behind two such entries.
             else clock.setTimer(Math.min(clock.nowMs() - startMs, SLEEP_MS_MAX), onEnd);
           };
           if (cost < PROPOSED_COST_MAX || requests.isStopping) respond();
-          // The response may be as much work as the entry that this cycle has applied.
+          // Defer the response: building it may be as much work as applying the entry was.
           else scheduler.defer(respond, "prompt");
         },
         reject: (thrown) => {
@@ -184,7 +188,7 @@ export class Proposer {
   }
 }
 
-/** Returns callbacks that end a call, and then report that. */
+/** Wraps callbacks so that `onEnd` runs after either of them. */
 function followedBy<Result>(callbacks: Callbacks<Result>, onEnd: () => void): Callbacks<Result> {
   return {
     resolve: (result, served) => {
@@ -198,5 +202,5 @@ function followedBy<Result>(callbacks: Callbacks<Result>, onEnd: () => void): Ca
   };
 }
 
-/** The longest sleep after one of the costliest writes. */
+/** The longest delay before the write queue goes on after one of the costliest writes. */
 const SLEEP_MS_MAX = 50;

@@ -22,25 +22,31 @@ export function transferFailureOf(reason: TransferRefusal): ApiError {
   }
 }
 
-/** Returns the error of a read on a node that lost its state to damage. */
+/** Returns the error of a read on a node that lost its state to corruption. */
 export function stateLostFailure(): ApiError {
   const reason =
     "The node lost its state to corruption, and is waiting for a snapshot: try another node.";
   return new ApiError("no_leader", reason);
 }
 
-/** Returns the error of a read on a node that is not yet back at the state of its last run, or is new. */
+/**
+ * Returns the error of a read on a node that has not caught up since its start: it is new, or is
+ * still behind the state that it had before the restart.
+ */
 export function catchingUpFailure(): ApiError {
   return new ApiError("no_leader", "The node has not caught up since its start: try another node.");
 }
 
-/** An eighth of the header of a snapshot. The rest is a margin for changes that this node has not seen. */
+/**
+ * The maximum estimated size of the member list: an eighth of what a snapshot's header can hold.
+ * The rest is a margin for changes that this node has not seen.
+ */
 const MEMBERS_BYTES_MAX = 131_072;
-/** Most bytes of a member besides its URL. */
+/** An upper bound on the encoded size of a member, without its URL. */
 const MEMBER_BYTES = 256;
 
 /**
- * Refuses new URLs with which the members might not fit in the header of a snapshot.
+ * Refuses to add members if the member list might then not fit in the header of a snapshot.
  *
  * @throws {ApiError} `invalid_body`
  */

@@ -1,29 +1,32 @@
-// Batches the renewals of leases before they enter the write queue. Idle clients send little else,
-// and an entry by itself costs a sync and several messages on every node. So while many renewals
-// arrive, a node holds them back for at most a heartbeat.
+// Batches lease renewals before they enter the write queue. Idle clients send little else, and an
+// entry by itself costs a sync and several messages on every node. So while many renewals arrive, a
+// node holds them back for at most one heartbeat interval.
 //
-// A renewal is not held if that could cost its lease, or slow down a client that waits for it to send the
-// next. Any other write takes the held renewals along, ahead of itself.
+// A renewal is not held if that could let its lease expire, or slow down a client that waits for it
+// before it sends the next. Any other write first flushes the held renewals, so they stay ahead of it.
 
 import type { QueuedWrite, WriteQueue } from "../../flow/mod.ts";
 import type { Clock, Timer } from "../../host/host.ts";
 
-/** The time that a lease has, by the state of this node. */
+/** The time to live of a lease and its remaining time, according to this node's state. */
 export interface LeaseTerm {
   readonly ttlMs: number;
   readonly leftMs: number;
 }
 
-/** The node of the renewals. */
+/** The dependencies and the heartbeat interval of `Renewals`. */
 export interface RenewalsOptions {
   readonly clock: Clock;
   readonly heartbeatMs: number;
   readonly queue: Pick<WriteQueue, "add" | "expedite">;
-  /** Returns the time of a lease; null if the node cannot tell. */
+  /** Returns the time to live and the remaining time of a lease; null if the node cannot tell. */
   readonly termOf: (lease: number) => LeaseTerm | null;
 }
 
-/** Holds renewals, and keeps them in order with the grant and the revocation of their lease. */
+/**
+ * Delays lease renewals briefly to batch them, and keeps them in order with the grant and the
+ * revocation of their lease.
+ */
 export class Renewals {
   readonly #options: RenewalsOptions;
   /** The renewals of each lease that are held or in the queue. */
@@ -34,7 +37,7 @@ export class Renewals {
   #held: QueuedWrite[] = [];
   #isStopping = false;
   #timer: Timer | null = null;
-  /** A leaky bucket of the recent renewals, and the time of its level. */
+  /** A leaky bucket that counts recent renewals: its level, and when that was last updated. */
   #recent = 0;
   #recentAtMs = 0;
 
@@ -47,7 +50,10 @@ export class Renewals {
     return !this.#changes.has(lease);
   }
 
-  /** Lets the renewals of a lease go before its grant or revocation. Returns the callback for its end. */
+  /**
+   * Called before a lease is granted or revoked, so that its waiting renewals go first. Returns the
+   * callback to call when the grant or revocation has ended.
+   */
   onChange(lease: number): () => void {
     this.flush();
     for (const write of this.#waiting.get(lease) ?? []) this.#options.queue.expedite(write);
@@ -95,7 +101,7 @@ export class Renewals {
     for (const write of held) this.#options.queue.add(write);
   };
 
-  /** Holds no more renewals: the node is about to stop. */
+  /** Flushes the held renewals, and holds no further ones. Called before the node stops. */
   stopHolding(): void {
     this.#isStopping = true;
     this.flush();
@@ -105,7 +111,8 @@ export class Renewals {
     if (connection === undefined || this.#isStopping) return false;
     const { clock, heartbeatMs, termOf } = this.#options;
     const nowMs = clock.nowMs();
-    // A client without keep-alive may have sent its last renewal just now.
+    // A connection's first renewal is never held: a client without HTTP keep-alive may have sent
+    // another just now.
     const lastMs = this.#lastRenewalMs.get(connection) ?? nowMs;
     this.#lastRenewalMs.set(connection, nowMs);
     if (nowMs - lastMs < 2 * heartbeatMs || !this.#countArrival(nowMs)) return false;
@@ -115,7 +122,7 @@ export class Renewals {
       deadlineMs - nowMs >= spareMs;
   }
 
-  /** Counts a renewal, and returns whether many arrive. */
+  /** Counts a renewal, and returns whether they arrive fast enough to be worth batching. */
   #countArrival(nowMs: number): boolean {
     const leaked = MANY_IN_A_HEARTBEAT * (nowMs - this.#recentAtMs) / this.#options.heartbeatMs;
     this.#recent = Math.min(Math.max(0, this.#recent - leaked) + 1, 2 * RECENT_MIN);
@@ -124,8 +131,14 @@ export class Renewals {
   }
 }
 
-/** Renewals are many once `RECENT_MIN` more have arrived than this rate accounts for. */
+/**
+ * How many renewals drain from the leaky bucket per heartbeat interval. Batching begins once
+ * `RECENT_MIN` more have arrived than this rate accounts for.
+ */
 const MANY_IN_A_HEARTBEAT = 2;
 const RECENT_MIN = 8;
-/** The time that the lease of a held renewal has left at least, and so does its request. */
+/**
+ * A renewal is held only if both its lease and its request's timeout have at least this many
+ * heartbeat intervals left.
+ */
 const SPARE_HEARTBEATS = 10;

@@ -12,7 +12,7 @@ import type {
 import type { Clock } from "../../host/host.ts";
 import type { Callbacks, TimeLimit } from "../services.ts";
 
-/** Any reply but a failure. */
+/** A reply of the replica that is not a failure. */
 export type Success<Result> = Exclude<Reply<Result>, { kind: "failed" }>;
 
 /** A request for the replica, and the callbacks for its end. */
@@ -71,7 +71,7 @@ export class ReplicaRequests<Result> {
     else request?.resolve(reply);
   }
 
-  /** Refuses new requests: the node begins to stop. */
+  /** Refuses all further requests. Called when the node begins to stop. */
   stop(): void {
     this.#isStopping = true;
   }

@@ -1,15 +1,16 @@
-// Finds the next revision that has changed a range. The first watch that reads a span of the history sorts
-// its changes by key, and all others search those. So watches that resume together share one pass.
+// Finds the next revision that has changed a range. The first watch that reads a span of revisions
+// sorts its changes by key, and all others search that index. So watches that resume together share
+// one pass over the history.
 
 import { countWhile, type EventHistory } from "@raftkv/core/internal";
 import type { Key, KeyRange } from "@raftkv/core/kv";
 import { STEP_WORK } from "../../steps.ts";
 import { countBefore } from "./range_index.ts";
 
-/** The changes of some revisions in a row. */
+/** The changes of a run of consecutive revisions, sorted by key. */
 interface Span {
   readonly first: number;
-  /** The revision after its last one. */
+  /** The first revision after the span. */
   readonly end: number;
   /** The key of each change, in order. */
   readonly keys: readonly Key[];
@@ -17,17 +18,20 @@ interface Span {
   readonly revisions: readonly number[];
 }
 
-/** The outcome of a search. */
+/** The result of `ChangeIndex.skip`: where the watch goes on, and how much work the search took. */
 export interface Skip {
   /** No revision before this one has changed the range. */
   readonly next: number;
   readonly work: number;
 }
 
-/** The spans that watches have read lately. The quota counts their keys as those of the history. */
+/**
+ * An index of the changed keys in the spans of revisions that watches have read lately. The quota
+ * already counts these keys as part of the history.
+ */
 export class ChangeIndex {
   readonly #history: Pick<EventHistory, "keysAt">;
-  /** In the order of their revisions, and disjoint. */
+  /** The indexed spans, in the order of their revisions. They do not overlap. */
   #spans: Span[] = [];
 
   constructor(history: Pick<EventHistory, "keysAt">) {
@@ -65,7 +69,10 @@ export class ChangeIndex {
     this.#spans = [];
   }
 
-  /** Reads a step's work of revisions. A larger revision is in no span: its own keys are in order. */
+  /**
+   * Builds a span from revision `first` on, with at most `STEP_WORK` revisions and changes. A
+   * revision with more changes is in no span, since its own keys are already sorted.
+   */
   #read(first: number, endMax: number): Span {
     const changes: { key: Key; revision: number }[] = [];
     let revision = first;
@@ -80,6 +87,6 @@ export class ChangeIndex {
   }
 }
 
-/** A watch with fewer revisions to read visits each of them. */
+/** A watch with fewer revisions than this to read visits each of them instead of using the index. */
 const REVISIONS_MIN = 16;
 const SEARCH_WORK = 4;

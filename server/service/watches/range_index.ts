@@ -9,9 +9,12 @@ interface Node<Item> extends KeyRange {
   readonly item: Item;
   /** Orders the nodes with the same start. */
   readonly serial: number;
-  /** Is at least that of each child. Chance keeps the tree flat, whatever clients watch. */
+  /**
+   * The treap priority, which is at least that of each child. It is random, so the tree stays
+   * balanced whatever clients watch.
+   */
   readonly priority: number;
-  /** The last end in the subtree; null if a range in it has none. */
+  /** The greatest `end` in the subtree; null if one of its ranges is unbounded. */
   endMax: Key | null;
   left: Subtree<Item>;
   right: Subtree<Item>;
@@ -19,7 +22,7 @@ interface Node<Item> extends KeyRange {
 
 type Subtree<Item> = Node<Item> | null;
 
-/** Items, each with a range of keys. */
+/** An interval tree of items with key ranges, which finds the items whose ranges include given keys. */
 export class RangeIndex<Item> {
   readonly #nodes = new Map<Item, Node<Item>>();
   readonly #random: Random;
@@ -30,7 +33,6 @@ export class RangeIndex<Item> {
     this.#random = random;
   }
 
-  /** The number of items. */
   get size(): number {
     return this.#nodes.size;
   }
@@ -59,8 +61,8 @@ export class RangeIndex<Item> {
   }
 
   /**
-   * Yields the items whose ranges include one of the keys, in pages. The keys are in order, and null stands
-   * for all keys. The index may change between two pages.
+   * Yields the items whose ranges include one of the keys, in pages. `keys` must be sorted, and
+   * null matches every item. The index may change between two pages.
    */
   *matching(keys: readonly Key[] | null, pageSize: number): Generator<Item[]> {
     let last: Subtree<Item> = null;
@@ -84,7 +86,7 @@ export class RangeIndex<Item> {
   }
 }
 
-/** Counts the keys before a bound; null is after all. The keys are in order. */
+/** Counts the sorted `keys` that are before `bound`. A null bound is after all keys. */
 export function countBefore(keys: readonly Key[], bound: Key | null): number {
   return countWhile(keys, (key) => isBefore(key, bound));
 }

@@ -45,9 +45,12 @@ export interface WatchedNode {
   readonly host: Host;
 }
 
-/** The form in which an interface sends events. */
+/** How one protocol turns the events of a watch into its messages. */
 export interface WatchFormat<Message> {
-  /** Names the form of a message. Watches of the same events in the same form share it. */
+  /**
+   * Returns a cache key for the format of a message. Watches of the same events with the same key
+   * share one message.
+   */
   nameOf(revision: number, watch: RangeWatch): string;
   /** Whether a watch that is behind gets the messages of several revisions in one notice. */
   readonly isBatched: boolean;
@@ -56,8 +59,9 @@ export interface WatchFormat<Message> {
 }
 
 /**
- * The next thing to tell a client. `events`: the watch has had all revisions up to `revision`. `compacted`
- * and `denied`: it cannot go on. `idle`: the wait is over. `ended`: the session is closed, or the node stops.
+ * The next thing to tell a client. `events`: the watch now has all revisions up to `revision`.
+ * `compacted` and `denied`: the watch cannot go on. `idle`: the wait timed out or was interrupted.
+ * `ended`: the session is closed, or the node stops.
  */
 export type WatchNotice<Message, Watch> =
   | {
@@ -70,7 +74,10 @@ export type WatchNotice<Message, Watch> =
   | { readonly kind: "denied"; readonly watch: Watch; readonly denial: ApiError }
   | { readonly kind: "idle" | "ended" };
 
-/** The keys that a revision has changed. Those from `from` to before `to` are in the range of a watch. */
+/**
+ * The sorted keys that a revision has changed. Those at the indexes from `from` to before `to` are
+ * in the range of a watch.
+ */
 interface Changes {
   readonly revision: number;
   readonly keys: readonly Key[];
@@ -79,22 +86,25 @@ interface Changes {
 }
 
 /**
- * The watches of one client's stream. The client pulls one notice at a time. The watches that are up to
- * date share the order of revisions.
+ * The watches of one client's stream. The client pulls one notice at a time. The watches that are
+ * up to date get their events in the order of the revisions.
  */
 export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   /** The watches by their ids. */
   readonly watches = new Map<RangeWatch["id"], Watch>();
-  /** Returns the number of watches as the client sees them. An interface that groups or splits them sets it. */
+  /**
+   * Returns the number of watches as the client sees them. A protocol that groups or splits watches
+   * replaces this function.
+   */
   countWatches = (): number => this.watches.size;
   readonly #node: WatchedNode;
   #caller: Caller;
   readonly #format: WatchFormat<Message>;
-  /** The watches that are not asleep. */
+  /** The watches that are awake, which may have revisions to read. */
   readonly #ready = new WatchQueue<Watch>();
   /** The watches whose permission is still to be checked. */
   #unchecked: Iterator<Watch, undefined> | null = null;
-  /** The work since the session last waited. */
+  /** The work units done since the session last paused or waited. */
   #work = 0;
   #wake: (() => void) | null = null;
   #isInterrupted = false;
@@ -159,20 +169,23 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     return Math.max(watch.next - 1, this.#ready.has(watch) ? 0 : this.#node.events.wokenRevision);
   }
 
-  /** Ends the present or the next wait with `idle`. */
+  /** Makes the pending or the next call of `next` return `idle` instead of waiting. */
   interrupt(): void {
     this.#isInterrupted = true;
     this.#resume();
   }
 
-  /** Checks the permissions of all watches before the next events. A client may have become another caller. */
+  /**
+   * Schedules a permission check of all watches before the next events. Pass `caller` if the client
+   * has authenticated anew.
+   */
   recheck(caller = this.#caller): void {
     this.#caller = caller;
     this.#unchecked = this.watches.values();
     this.#resume();
   }
 
-  /** Returns the notice for a watch whose keys the caller may not read, or null. */
+  /** Returns a `denied` notice if the caller may not read the keys of a watch, and else null. */
   denialOf(watch: Watch): WatchNotice<Message, Watch> | null {
     const denial = this.#node.guard.check(this.#caller, [{
       kind: "range",
@@ -182,13 +195,16 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     return denial && { kind: "denied", watch, denial };
   }
 
-  /** Ends the watches of a token that has expired. The feed calls it. */
+  /**
+   * Schedules a permission check of all watches if the caller's token is no longer valid.
+   * `RevisionFeed` calls it periodically.
+   */
   checkToken(): void {
     const { guard } = this.#node;
     if (guard.isEnforced && guard.tokenOf(this.#caller) === undefined) this.recheck();
   }
 
-  /** Queues a watch for reading. The feed calls it. */
+  /** Queues a watch that has a new revision to read. `RevisionFeed` calls it. */
   onWoken(watch: Watch): void {
     this.#enqueue(watch);
     this.#resume();
@@ -238,12 +254,16 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     return !isCurrent || (this.#format.isBatched && this.#node.events.revision - next > LAG_MAX);
   }
 
-  /** Reads for one watch, up to the revision `through`. There may be no notice, though more follow. */
+  /**
+   * Reads the next events of one watch, up to the revision `through`. It may return null even
+   * though the watch has more to read.
+   */
   async #read(watch: Watch, through: number): Promise<WatchNotice<Message, Watch> | null> {
     const { events: feed, host: { scheduler } } = this.#node;
     const isBehind = this.#isBehind(watch);
     const isBatch = isBehind && this.#format.isBatched;
-    // Another watch may have events before any later revision, and so may one that is still to be woken.
+    // An up-to-date watch reads only its next revision. Another watch may have events before any
+    // later one, and so may a watch that is still to be woken.
     const last = isBehind ? Infinity : Math.min(watch.next, feed.wokenRevision + 1);
     const isEarly = watch.next > Math.min(last, feed.revision);
     const messages: Message[] = [];
@@ -274,7 +294,10 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     return null;
   }
 
-  /** Moves a watch to the next revision that has changed its range, as far as a notice's work allows. */
+  /**
+   * Advances a watch to the next revision that has changed its range, and returns those changes.
+   * Returns "none" if there are none, or if the work limit of one notice is reached first.
+   */
   #seek(watch: Watch, throughMax: number): Changes | "none" | "compacted" {
     const feed = this.#node.events;
     const through = Math.min(throughMax, feed.revision);
@@ -294,14 +317,20 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     return "none";
   }
 
-  /** Names a message. Watches that get the same name share it. */
+  /**
+   * Returns the cache key of a watch's message for one revision. Watches with the same key share
+   * the message.
+   */
   #nameOf(watch: Watch, { revision, from, to }: Changes): string {
     const { kinds, previous } = watch;
     const only = kinds.length === 1 ? kinds[0] : kinds.length;
     return `${this.#format.nameOf(revision, watch)} ${revision} ${from} ${to} ${only} ${previous}`;
   }
 
-  /** Returns the message of a revision, none if the watch wants no event of it, or null if they are gone. */
+  /**
+   * Builds a watch's message for one revision. Returns an empty list if the watch wants none of the
+   * events, and null if the history no longer has them.
+   */
   *#build(watch: Watch, { revision, keys, from, to }: Changes): Steps<Message[] | null> {
     const query = { revision, previous: watch.previous, keys: keys.slice(from, to) };
     const events: KvEvent[] = [];
@@ -346,10 +375,16 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   }
 }
 
-/** The work of visiting a watch, and that of reading an event, or checking or ending a watch. */
+/**
+ * The work units for visiting a watch (`VISIT_WORK`), and for reading an event or checking or
+ * ending a watch (`EVENT_WORK`).
+ */
 const VISIT_WORK = 16;
 const EVENT_WORK = 4;
-/** The work after which a notice takes no further revision. */
+/** The work units after which no further revision is added to a notice. */
 const BATCH_WORK = 4 * STEP_WORK;
-/** The most unread revisions with which a watch gets no batch. */
+/**
+ * A watch that was up to date gets its events in batches once it is more than this many revisions
+ * behind.
+ */
 const LAG_MAX = 1_024;

@@ -11,44 +11,59 @@ import { ChangeIndex } from "./change_index.ts";
 import { RangeIndex } from "./range_index.ts";
 import { SharedWork } from "./shared_work.ts";
 
-/** The keys, the events and the position of a watch. An interface adds its own fields. */
+/**
+ * A watch as the feed sees it: its key range, the kinds of events that it wants, and its position.
+ * Each protocol adds its own fields.
+ */
 export interface RangeWatch extends WatchScope, Pick<EventQuery, "previous"> {
-  /** Its name in its session. */
+  /** Identifies the watch within its session. */
   readonly id: number | bigint;
   readonly session: { onWoken(watch: RangeWatch): void };
-  /** The next revision to read. While the watch sleeps, the feed's position counts if it is later. */
+  /**
+   * The next revision to read. While the watch sleeps, it has in effect also read all revisions up
+   * to the feed's `wokenRevision`.
+   */
   next: number;
-  /** Whether it has been up to date. A compaction then leaves it a view of what it still has to read. */
+  /**
+   * Whether the watch has ever been up to date. If so, a compaction leaves it a view of the
+   * revisions that it still has to read.
+   */
   isCurrent: boolean;
 }
 
-/** The revisions that one state machine has applied. */
+/** Wakes the watches and reads that wait for new revisions of one state machine. */
 export class RevisionFeed {
   readonly history: EventHistory;
-  /** The pass over the history that watches share. */
+  /** The index of changed keys that watches share while they catch up. */
   readonly changes: ChangeIndex;
-  /** The messages that watches share. */
+  /** The cache of built messages, which watches of the same events share. */
   readonly shared: SharedWork;
-  /** The streams of watches, which the feed interrupts when the tokens change or the node stops. */
+  /** The open watch sessions. The feed interrupts them when the tokens change or the node stops. */
   readonly sessions = new Set<WatchOwner & { recheck(): void; checkToken(): void }>();
-  /** The last revision whose watches are awake. */
+  /** The last revision for which all affected watches have been woken. */
   wokenRevision: number;
   isStopped = false;
   readonly #machine: KvStateMachine;
   readonly #host: Host;
-  /** The spans that resumed watches share. Messages would displace them from `shared`. */
+  /**
+   * Caches the results of `quietSpanOf`. It is separate from `shared`, where messages would
+   * displace them.
+   */
   readonly #quietSpans: SharedWork;
   readonly #reads = new Map<number, Set<() => void>>();
-  /** The watches that are asleep. One that is woken stays, until a further revision finds it awake. */
+  /**
+   * The sleeping watches, by key range. A woken watch stays here until a further revision finds it
+   * still awake.
+   */
   readonly #index: RangeIndex<RangeWatch>;
   /** The watches that have been up to date, and are not asleep. */
   readonly #awake = new Set<RangeWatch>();
-  /** The last revision whose reads are awake. */
+  /** The last revision for which the waiting reads have been woken. */
   #readRevision: number;
   #authGeneration: object;
   /** The calls resumed since the last cycle of the replica. */
   #resumedCount = 0;
-  /** The calls that the last deferred slice is to resume; null once it has run. */
+  /** The callbacks that the most recently deferred time slice will run; null once it has run. */
   #group: (() => void)[] | null = null;
   #isWaking = false;
   #trimAtMs = 0;
@@ -88,7 +103,10 @@ export class RevisionFeed {
     return this.history.events({ revision, keys, previous: "first" });
   }
 
-  /** Returns the revisions around the compaction in which a scope has no event. Its watches share one scan. */
+  /**
+   * Returns the span of revisions around the last compaction in which a watch's range has no event.
+   * Watches of the same scope share one scan.
+   */
   async quietSpanOf(scope: WatchScope): Promise<QuietSpan> {
     const { history, compactRevision } = this;
     const { start, end, kinds } = scope;
@@ -112,13 +130,19 @@ export class RevisionFeed {
     });
   }
 
-  /** Lets a call go on: the first ones of a cycle at once, and further ones in slices. */
+  /**
+   * Runs the callback of a waiting call. The first few after each cycle of the replica run at once,
+   * and further ones in time slices of the scheduler.
+   */
   resume(call: () => void): void {
     if (++this.#resumedCount <= RESUMED_AT_ONCE_MAX) call();
     else this.#host.scheduler.defer(call);
   }
 
-  /** Lets short calls share a slice, so that their responses to one connection share a write. */
+  /**
+   * Like `resume`, but lets several short callbacks share one time slice, so that their responses
+   * to one connection share a socket write.
+   */
   #resumeInGroup(call: () => void): void {
     if (this.#group !== null && this.#group.length < RESUMED_AT_ONCE_MAX) {
       return void this.#group.push(call);
@@ -131,8 +155,9 @@ export class RevisionFeed {
   }
 
   /**
-   * Lets a watch sleep if it has read all revisions. Returns whether it did. None falls asleep while the feed
-   * is more than one revision behind, so the feed catches up however fast the store changes.
+   * Puts a watch to sleep if it has read all revisions, and returns whether it did. No watch falls
+   * asleep while waking is more than one revision behind, so the feed catches up however fast the
+   * store changes.
    */
   maybeSleep(watch: RangeWatch): boolean {
     if (watch.next <= this.revision) return false;
@@ -160,7 +185,10 @@ export class RevisionFeed {
     else void runSteps(this.#wake(), { scheduler: this.#host.scheduler });
   }
 
-  /** Wakes the calls that the last cycle of the replica concerns. */
+  /**
+   * Called after each cycle of the replica's loop. Wakes the reads and watches that new revisions
+   * concern, rechecks tokens, and trims the caches.
+   */
   onCycle(): void {
     const { revision, compactRevision, auth: { generation } } = this.#machine;
     this.#resumedCount = 0;
@@ -169,7 +197,7 @@ export class RevisionFeed {
       this.#reads.get(++this.#readRevision)?.forEach((wake) => wake());
     }
     this.#readRevision = revision;
-    // A snapshot, too, brings another generation.
+    // The generation changes with tokens and roles, and also when a snapshot is installed.
     if (generation !== this.#authGeneration) this.sessions.forEach((session) => session.recheck());
     this.#authGeneration = generation;
     this.wakeWatches();
@@ -186,7 +214,7 @@ export class RevisionFeed {
     this.changes.clear();
   }
 
-  /** Wakes all calls: the node stops. */
+  /** Wakes all waiting reads and watches, so that they end. Called when the node stops. */
   stop(): void {
     this.isStopped = true;
     this.#wakeReadsUpTo(Infinity);
@@ -231,5 +259,5 @@ const SHARED_MS_MAX = 5_000;
 /** The interval of the check for expired tokens. */
 const TOKEN_CHECK_MS = 500;
 const RESUMED_AT_ONCE_MAX = 32;
-/** The watches that one step wakes. */
+/** The maximum number of watches that are woken in one step. */
 const WOKEN_MAX = 256;

@@ -2,13 +2,16 @@
 
 import { type RunOptions, runSteps, type Steps, workOfBytes } from "../../steps.ts";
 
-/** The result of some steps, and their work. */
+/** The result of a computation, and the work units that it took. */
 interface Built<Result> {
   readonly result: Result;
   readonly work: number;
 }
 
-/** The results that are being built, and the latest finished ones. */
+/**
+ * Runs each named computation once for all callers that ask for it at about the same time, and
+ * caches the latest results.
+ */
 export class SharedWork {
   readonly #options: RunOptions;
   readonly #results = new Map<string, Promise<Built<unknown>>>();
@@ -20,18 +23,21 @@ export class SharedWork {
     this.#options = options;
   }
 
-  /** Returns the result of a name if it is finished. */
+  /** Returns the cached result for a name, if its computation has finished. */
   finished<Result>(name: string): Built<Result> | undefined {
     return this.#finished.get(name) as Built<Result> | undefined;
   }
 
-  /** Runs steps, unless a caller with the same name has begun them. */
+  /**
+   * Runs a computation in steps, or returns the promise of the one that another caller has started
+   * under the same name.
+   */
   run<Result>(name: string, steps: Steps<Result>): Promise<Built<Result>> {
     const begin = () => runSteps(this.#count(name, steps), this.#options);
     return this.#results.getOrInsertComputed(name, begin) as Promise<Built<Result>>;
   }
 
-  /** Forgets the oldest finished results, until the others have at most a weight. */
+  /** Evicts the oldest cached results until the total weight of the rest is at most `weightMax`. */
   trim(weightMax: number): void {
     for (const [name, { work }] of this.#finished) {
       if (this.#weight <= weightMax) return;
@@ -56,6 +62,9 @@ export class SharedWork {
   }
 }
 
-/** The results before the newest one have about this size. There are at most 64 of them. */
+/**
+ * The limit on the total weight of cached results, besides the newest: about 16 MiB. Each result
+ * also has a fixed weight, so that at most 64 are kept.
+ */
 const WEIGHT_MAX = workOfBytes(16 * 2 ** 20);
 const RESULT_WEIGHT = WEIGHT_MAX / 64;

@@ -3,12 +3,15 @@
 import { countWhile } from "@raftkv/core/internal";
 import type { RangeWatch } from "./revision_feed.ts";
 
-/** Watches that read in the order of their arrival. */
+/**
+ * Watches that wait to read the same revision, or that are all catching up, in the order of their
+ * arrival.
+ */
 interface Bucket<Watch> {
   /** The next revision of its watches. */
   readonly revision: number;
   readonly watches: Set<Watch>;
-  /** A new iterator would pass all deleted watches again. */
+  /** A persistent iterator over `watches`. A new one would have to skip all deleted entries again. */
   readonly iterator: Iterator<Watch, undefined>;
 }
 
