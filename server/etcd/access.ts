@@ -7,7 +7,9 @@ import { type ResponseHeader, ServingStatus } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import { ETCD_ERRORS, GrpcError, STATUS } from "./protocol/status.ts";
 
-/** Returns the methods. */
+/**
+ * Returns the implementations of etcd's `Authenticate` and `AuthStatus`, and of the gRPC health check.
+ */
 export function accessMethods(
   { service, reports }: Omit<Services, "admin">,
   header: () => ResponseHeader,
@@ -35,7 +37,8 @@ export function accessMethods(
       await catchUp(call);
       const denial = guard.check(call.caller, [{ kind: "token" }]);
       if (denial !== null) throw denial;
-      // Tokens carry no permissions, so none is ever too old.
+      // `authRevision` is constant: a token itself carries no permissions, so it never becomes
+      // outdated.
       return { header: header(), enabled: guard.isEnforced, authRevision: 1 };
     },
 

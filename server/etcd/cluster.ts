@@ -32,7 +32,8 @@ export function clusterMethods(
         })).sort((a, b) => a.id - b.id),
       });
       const isAnonymous = call.caller.credential === "";
-      // It gets this node's own list, since no caller without a token may make the node ask others.
+      // An anonymous caller gets this node's own list, since it must not be able to make the node
+      // ask others.
       if (isAnonymous && isListOpen && service.guard.isEnforced) return respond();
       try {
         return await (linearizable
@@ -47,7 +48,7 @@ export function clusterMethods(
     status: (_, call) =>
       store.execute(call, { kind: "node", needs: TOKEN, respond: () => statusOf(store, reports) }),
 
-    // An alarm lifts by itself, so there is never one to deactivate.
+    // An alarm clears automatically, so there is never one to deactivate.
     alarm: ({ action }, call) =>
       store.read(call, { needs: TOKEN }, () => {
         if (action === AlarmAction.ACTIVATE) throw ETCD_ERRORS.alarmByHand;

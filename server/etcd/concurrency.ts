@@ -88,27 +88,34 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> 
   };
 }
 
-/** The contender that is first in its queue. */
+/** A contender that has won a lock or an election, because its key is the oldest. */
 interface Winner {
   readonly key: Key;
   readonly lease: Int64;
   readonly createRevision: number;
-  /** The revision of the store when it joined. */
+  /** The revision of the store when the contender joined the queue. */
   readonly joinRevision: number;
   /** The revision at which it was seen to be first. */
   readonly revision: number;
 }
 
-/** The key of a contender, as a call has left it on joining. */
+/**
+ * A contender's key in the queue of a lock or election, right after a call has created it or taken
+ * it over.
+ */
 interface Place extends Pick<Winner, "createRevision" | "joinRevision"> {
   readonly modRevision: number;
-  /** Whether an earlier call may have won with the key. */
+  /**
+   * Whether an earlier call may already have won with this key. If so, this call must not delete it
+   * when it gives up.
+   */
   readonly mayBeHeld: boolean;
 }
 
 /**
- * The keys with which calls have lately won at this node, by the revision of their creation. No call
- * deletes them any more. A forgotten one only costs its holder a write if it asks again.
+ * The keys with which calls on this node have recently won a lock or election, by their create
+ * revision. No call that gives up deletes such a key any more. Only the latest are remembered: a
+ * forgotten one just costs its holder a write if it asks again.
  */
 class Wins {
   readonly #revisions = new Set<number>();
@@ -123,7 +130,7 @@ class Wins {
   }
 }
 
-/** The contenders for one name, as one call sees them. */
+/** The queue of contenders for one lock or election, as one call sees it. */
 class Queue {
   readonly #store: EtcdStore;
   readonly #call: Call;
@@ -174,7 +181,8 @@ class Queue {
       wins.add(createRevision);
       return { key: put.key, lease, createRevision, joinRevision, revision };
     } catch (thrown) {
-      // The key would block the queue for as long as its client renews the lease.
+      // Delete the key, which would otherwise block the queue for as long as its client renews the
+      // lease.
       if (!place.mayBeHeld) await this.#leave(own, modRevision);
       throw thrown;
     }
@@ -193,7 +201,7 @@ class Queue {
       const { createRevision = joinRevision, modRevision = joinRevision } = before ?? {};
       const place = { joinRevision, createRevision, modRevision, mayBeHeld: before !== undefined };
       if (before === undefined) return place;
-      // As in etcd, a holder that asks again takes no revision.
+      // As in etcd, a holder that asks again causes no write, and so no new revision.
       if (wins.has(createRevision) && bytesEqual(before.value, put.value)) return place;
       const { succeeded, revision, results } = await this.#rewrite(put, createRevision);
       if (!succeeded) continue;
@@ -211,7 +219,10 @@ class Queue {
     }, this.#call);
   }
 
-  /** Deletes a key unless it was written after a revision. It outlasts the call. */
+  /**
+   * Deletes a contender's key unless it was written after `modRevision`. It runs even if the call
+   * has already ended, and ignores failures.
+   */
   async #leave(own: KeyRange, modRevision: number): Promise<void> {
     const { caller, signal } = this.#call;
     await write(this.#store, {
@@ -239,7 +250,10 @@ class Queue {
     }
   }
 
-  /** Waits until no key is older than a revision. This node has them all, so it needs no leader. */
+  /**
+   * Waits until no contender's key was created before `createRevision`. Once this node has applied
+   * that revision it has all such keys, so its reads need no leader.
+   */
   async #awaitEarlier(createRevision: number): Promise<void> {
     const filter = { modMin: 0, modMax: Infinity, createMin: 0, createMax: createRevision - 1 };
     while (true) {
@@ -261,7 +275,7 @@ class Queue {
         const { records: [record], revision } = await readRange(this.#store, range, options);
         return { record, revision };
       } catch (thrown) {
-        // A call that waits outlives an election, however long that takes.
+        // Once a call has begun to wait, it retries through a Raft election, however long that takes.
         const isLeaderless = thrown instanceof ApiError && LEADERLESS.includes(thrown.code);
         if (!this.#hasWaited || !isLeaderless) throw thrown;
         this.#call.signal.throwIfAborted();
@@ -320,7 +334,7 @@ function deletionOf({ start, end }: KeyRange) {
   return { kind: "delete_range", start, end } as const;
 }
 
-/** Reads the first record in the order of creation. */
+/** The options of a range that reads only the oldest key, by create revision. */
 const ONE_RECORD = {
   kind: "range",
   revision: 0,

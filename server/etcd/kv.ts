@@ -78,7 +78,8 @@ export function kvMethods(
       if (request.revision < 0) throw new ApiError("compacted");
       const command = { kind: "etcd_compact", revision: countOf(request.revision) } as const;
       const { revision } = await store.propose(call, command);
-      // A compaction takes no revision to wait for. The client's next watch here must see it nonetheless.
+      // A compaction creates no revision that `propose` could wait for. A linearizable read makes
+      // sure that the client's next watch on this node sees it.
       if (store.machine.etcdCompactRevision < command.revision) {
         await store.read(call, { needs: NONE }, () => {}).catch(() => {});
       }
@@ -114,7 +115,10 @@ export function writeOne(
 /** The records of a range, and the revision of the store when they were read. */
 export type RangeAtRevision = PagedRangeResult & { readonly revision: number };
 
-/** Reads a range. One with a limit of a few keys has `records`, and a longer one may have `pages`. */
+/**
+ * Reads a range. With a limit of a few keys the result has `records`. A longer one may have `pages`
+ * instead, which are read while the response is encoded.
+ */
 export function readRange(
   store: EtcdStore,
   range: EtcdRange,
@@ -132,7 +136,8 @@ export function readRange(
 function* stepsOf(store: EtcdStore, range: EtcdRange): Steps<RangeAtRevision> {
   const { machine, machine: { revision } } = store;
   if (isOneKey(range)) {
-    // A view would make the next write copy its path in the tree. For a small value, a copy costs less.
+    // Taking a view would make the next write copy its path in the tree. Copying a small value
+    // costs less.
     const { records: views, count, more, keysOnly } = finishSteps(readEtcdRange(machine, range));
     if (views.every(({ value }) => value.length <= PIECE_BYTES)) {
       const records = views.map((record) => ({ ...record, value: record.value.slice() }));
@@ -142,12 +147,18 @@ function* stepsOf(store: EtcdStore, range: EtcdRange): Steps<RangeAtRevision> {
   return { ...yield* rangeReaderOf(store)(store.view(), range), revision };
 }
 
-/** Returns the reader of one request's ranges. A response that may wait for a window keeps few records. */
+/**
+ * Returns the function that reads the ranges of one request. While other responses wait for memory,
+ * this one may have to wait too, so it keeps only a few records in memory.
+ */
 function rangeReaderOf({ service }: EtcdStore): ReturnType<typeof pagingReader> {
   return pagingReader(service.budget.responses.isCrowded ? CROWDED_RECORDS_MAX : RECORDS_MAX);
 }
 
-/** The records that a response keeps in memory. A page of Kubernetes has 500. */
+/**
+ * How many records a range response may keep in memory; a longer one is read in pages. Kubernetes
+ * asks for 500 at a time.
+ */
 const RECORDS_MAX = 1_024;
 const CROWDED_RECORDS_MAX = 16;
 const NONE = [] as const;

@@ -25,7 +25,7 @@ import { drawId } from "@raftkv/core";
 /** etcd's shortest time to live with its default timing. */
 const TTL_SECONDS_MIN = 2;
 
-/** The renewals of one stream that are under way together. */
+/** The maximum number of renewals in progress on one keep-alive stream. */
 const RENEWALS_MAX = 256;
 
 const PAGE_LEASES = 1_024;
@@ -54,7 +54,8 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
         const header = store.header();
         const found = store.machine.lease(lease);
         if (found === null) return { header, id, ttl: -1 };
-        // The store's clock moves only with entries.
+        // The store's clock advances only when an entry is applied, so subtract the time since the
+        // last one.
         const ttl = Math.floor(Math.max(0, found.leftMs - store.service.monitor.idleMs) / 1_000);
         return {
           header,
@@ -71,7 +72,10 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
   };
 }
 
-/** Grants a lease. Without an id it draws one, so that no client's own choice meets it. */
+/**
+ * Grants a lease. If the request has no id, it picks a large random one, so that it does not
+ * collide with ids that clients choose.
+ */
 export async function grant(
   store: EtcdStore,
   request: LeaseGrantRequest,
@@ -91,8 +95,9 @@ export async function grant(
 }
 
 /**
- * Renews a lease. One that has ended has no time to live, which is no failure. A renewal may take effect
- * twice, so one that a change of leader has left in doubt is proposed again, and its stream goes on.
+ * Renews a lease. For one that has ended, the response has no TTL, which is not an error. Applying
+ * a renewal twice does no harm, so one whose outcome is unknown after a leader change is proposed
+ * again, and its stream goes on.
  */
 async function renew(store: EtcdStore, id: Int64, call: Call): Promise<LeaseKeepAliveResponse> {
   const command = { kind: "lease_keep_alive", lease: leaseIdOf(id) } as const;
@@ -112,7 +117,10 @@ async function renew(store: EtcdStore, id: Int64, call: Call): Promise<LeaseKeep
 
 const RENEWAL_ATTEMPTS_MAX = 3;
 
-/** Lists the leases that live throughout, and some of those that begin or end meanwhile. */
+/**
+ * Lists the leases page by page. The result has all that exist during the whole listing, and
+ * perhaps some that begin or end meanwhile.
+ */
 function* list(store: EtcdStore): Steps<LeaseLeasesResponse> {
   const { machine } = store;
   const leases: LeaseStatus[] = [];
@@ -147,7 +155,10 @@ async function* mapInOrder<Request, Response>(
   }
 }
 
-/** Returns a promise that may fail before it is awaited, or after the stream has ended. */
+/**
+ * Suppresses the unhandled rejection of a promise that may fail before it is awaited, or after the
+ * stream has ended.
+ */
 function handled<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});
   return promise;
@@ -158,7 +169,10 @@ function secondsOf(ttlMs: number): number {
   return Math.ceil(ttlMs / 1_000);
 }
 
-/** The ids of all leases let a caller find those that it may revoke or attach keys to. */
+/**
+ * The permission to list leases: read access to all keys. The ids of all leases would let a caller
+ * find those that it may revoke or attach keys to.
+ */
 const TO_READ_ALL = {
   kind: "range",
   mode: "read",

@@ -1,4 +1,4 @@
-// The scheduled jobs of etcd's service Maintenance: backups and defragmentation.
+// The methods of etcd's service Maintenance that scheduled jobs call: backups and defragmentation.
 
 import { ETCD_DIGEST_BYTES, withEtcdTrailer } from "@raftkv/storage/internal";
 import { beginBackup } from "../operations/backup.ts";
@@ -11,7 +11,7 @@ import { type EtcdStore, timeoutOf } from "./store.ts";
 /** The most bytes of a backup in one response, far below the limit of any client. */
 const BLOB_BYTES_MAX = 131_072;
 
-/** Returns the methods. */
+/** Returns the implementations of etcd's `Snapshot` and `Defragment`. */
 export function maintenanceMethods(
   store: EtcdStore,
   admin: AdminService,
@@ -24,7 +24,7 @@ export function maintenanceMethods(
       }
     },
 
-    // No file of a node has fragments: snapshots replace the log by themselves.
+    // There is nothing to defragment, since snapshots replace the log automatically.
     defragment: (_, call) =>
       store.execute(call, {
         kind: "node",
@@ -52,7 +52,8 @@ function* responsesOf(
   header: ResponseHeader,
 ): Generator<SnapshotResponse> {
   for (const { bytes, isLast } of withEtcdTrailer(pieces)) {
-    // The size is known only at the end. Some clients read until no bytes remain.
+    // The real size is known only at the end. Some clients read until `remainingBytes` is 0, so it
+    // is positive until then.
     const remainingBytes = isLast ? 0 : ETCD_DIGEST_BYTES;
     for (let at = 0; at < bytes.length; at += BLOB_BYTES_MAX) {
       yield { header, remainingBytes, blob: bytes.subarray(at, at + BLOB_BYTES_MAX) };

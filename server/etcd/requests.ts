@@ -45,7 +45,10 @@ const OPERANDS = {
 /** The fields by which etcd names a key or a range. */
 interface RangeFields {
   readonly key: Uint8Array;
-  /** Empty for one key, and a zero byte for all keys from it on. */
+  /**
+   * The end of the range. It is empty for a single key, and a single zero byte for all keys from
+   * `key` on.
+   */
   readonly rangeEnd: Uint8Array;
 }
 
@@ -58,18 +61,24 @@ export function keyRangeOf({ key, rangeEnd }: RangeFields): KeyRange {
   return { start, end: null };
 }
 
-/** Returns a bound. One byte more than the longest key orders it among all keys. */
+/**
+ * Converts bytes into the bound of a range. A long bound is cut to one byte more than the longest
+ * key, which keeps its order relative to all keys.
+ */
 function boundOf(bytes: Uint8Array): Key {
   const isLong = bytes.length > STORED_KEY_BYTES_MAX;
   return keyFromBytes(isLong ? bytes.subarray(0, STORED_KEY_BYTES_MAX + 1) : bytes);
 }
 
-/** Returns an integer that is a revision or a count. Negative ones are 0, and no store reaches huge ones. */
+/**
+ * Clamps a revision or a count to the range from 0 to `Number.MAX_SAFE_INTEGER`. No store reaches
+ * larger ones.
+ */
 export function countOf(integer: Int64): number {
   return Math.min(Math.max(0, Number(integer)), Number.MAX_SAFE_INTEGER);
 }
 
-/** Returns the operation of a request for a range. */
+/** Converts etcd's `RangeRequest` into the store's operation. */
 export function rangeOf(request: RangeRequest): EtcdRange {
   const { start, end } = keyRangeOf(request);
   const sortOrder = SORT_ORDERS[request.sortOrder];
@@ -97,7 +106,10 @@ export function rangeOf(request: RangeRequest): EtcdRange {
   };
 }
 
-/** Returns the operation of a put. A value that is valid UTF-8 is stored as text. */
+/**
+ * Converts etcd's `PutRequest` into the store's operation. A value that is valid UTF-8 is stored as
+ * text.
+ */
 export function putOf(request: PutRequest): EtcdPut {
   const { key, value, lease, prevKv, ignoreValue, ignoreLease } = request;
   if (key.length === 0) throw ETCD_ERRORS.keyMissing;
@@ -116,16 +128,17 @@ export function putOf(request: PutRequest): EtcdPut {
   };
 }
 
-/** Returns the operation of a deletion. */
+/** Converts etcd's `DeleteRangeRequest` into the store's operation. */
 export function deletionOf(request: DeleteRangeRequest): DeleteRangeOperation {
   const deletion = { kind: "delete_range", ...keyRangeOf(request) } as const;
   return request.prevKv ? { ...deletion, prevKv: true } : deletion;
 }
 
 /**
- * Returns the transaction of a request.
+ * Validates etcd's `TxnRequest`, and converts it into the store's transaction.
  *
- * @param lengthMax The limit of each of its lists. A nested one has what the longest list leaves.
+ * @param lengthMax The maximum length of each of its lists. For a nested transaction, the limit is
+ *   reduced by the length of its parent's longest list.
  */
 export function txnOf(request: TxnRequest, lengthMax: number): EtcdTxn {
   const txn = branchesOf(request, lengthMax);
@@ -135,10 +148,16 @@ export function txnOf(request: TxnRequest, lengthMax: number): EtcdTxn {
   return txn;
 }
 
-/** Leaves room in one message between nodes for the numbers of all operations, and for the caller. */
+/**
+ * The maximum size of the keys and values in a transaction. It leaves space in one message between
+ * nodes for the numeric fields of all operations, and for the caller.
+ */
 const CONTENT_BYTES_MAX = LIMITS.payloadBytesMax - 128 * ETCD_LIMITS.operationsMax - 1_024;
 
-/** Returns the bytes of keys and values in the log. Each range has an end there, unlike in a request. */
+/**
+ * Returns the size that a transaction's keys and values have in the log. Unlike in a request, even
+ * the range of a single key has an explicit end there.
+ */
 function contentBytesOf({ compares, operations, otherwise }: EtcdTxn): number {
   let bytes = 0;
   for (const part of [...compares, ...operations, ...otherwise]) {
@@ -172,7 +191,7 @@ function operationOf(request: RequestOp, lengthMax: number): EtcdOperation {
   if (requestPut !== undefined) return putOf(requestPut);
   if (requestDeleteRange !== undefined) return deletionOf(requestDeleteRange);
   if (requestTxn !== undefined) return { kind: "commit", ...branchesOf(requestTxn, lengthMax) };
-  // etcd has no better word for an empty operation.
+  // etcd reports an empty operation as "key not found", too.
   throw new ApiError("key_not_found");
 }
 

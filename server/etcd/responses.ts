@@ -21,7 +21,10 @@ import type {
 } from "./protocol/messages.ts";
 import { PagedList } from "./protocol/paged_list.ts";
 
-/** Returns a record with etcd's id of its lease. Nearly all have that already. */
+/**
+ * Returns a record as etcd's `KeyValue`, with the lease id that etcd's clients know. Nearly all
+ * records have that id already.
+ */
 export function keyValueOf(record: KvRecord): KeyValue {
   const { lease, leaseAlias } = record;
   return leaseAlias === undefined ? record : { ...record, lease: etcdLeaseIdOf(lease, leaseAlias) };
@@ -54,8 +57,9 @@ export function deleteResponse(
 export type TxnResult = Omit<NestedResult, "kind">;
 
 /**
- * Returns the response to a transaction that ended at a revision. The responses before its first change
- * have the revision before, and those of nested transactions have none.
+ * Returns the response to a transaction that ended at the revision in `header`. The responses of
+ * the operations before its first change carry the previous revision, and those of nested
+ * transactions carry none.
  */
 export function txnResponse(
   result: TxnResult,

@@ -27,7 +27,7 @@ import type { EtcdService } from "./protocol/service.ts";
 import { type EtcdNode, EtcdStore } from "./store.ts";
 import { watchMethods } from "./watch_stream.ts";
 
-/** Returns the methods of a node. */
+/** Creates the implementations of all methods of etcd's API for a node. */
 export function createEtcdService(
   node: EtcdNode & Services,
   config: Partial<EtcdConfig> = {},

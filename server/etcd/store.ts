@@ -18,19 +18,22 @@ export interface EtcdNode {
   readonly largeReads: Semaphore;
 }
 
-/** The conditions of a read. */
+/** The permissions and the consistency of a read of etcd's API. */
 export interface ReadOptions {
   readonly needs: Permission | readonly Permission[];
-  /** Whether the node's own state will do, without asking the leader. */
+  /** Whether the node may read its local state without asking the leader. */
   readonly serializable?: boolean;
-  /** The latest revision that the read names, which another node may have shown to the client. */
+  /**
+   * The highest revision that the request names. Another node may have shown it to the client, so a
+   * serializable read on a follower waits briefly for it.
+   */
   readonly revision?: number;
 }
 
 /** etcd's time limit of a request. */
 const TIMEOUT_MS_MAX = 7_000;
 
-/** The time for which a follower waits for a revision before it calls that a future one. */
+/** How long a follower waits for a requested revision before it reports it as a future revision. */
 const REVISION_WAIT_MS_MAX = 500;
 
 /** The store behind etcd's API. */
@@ -40,7 +43,7 @@ export class EtcdStore {
   readonly #clusterId: number;
   /** The node's id for etcd's clients. */
   readonly memberId: number;
-  /** Draws the ids of leases. */
+  /** The random generator for the ids of leases. */
   readonly random: Random;
   readonly #largeReads: Semaphore;
 
@@ -59,7 +62,7 @@ export class EtcdStore {
     return { clusterId: this.#clusterId, memberId: this.memberId, revision, raftTerm };
   }
 
-  /** Executes a call of the node with the caller's permissions. */
+  /** Executes a `ServiceCall` with the permissions of an etcd call's caller. */
   execute<Result>({ caller }: Call, serviceCall: ServiceCall<Result>): Promise<Result> {
     return new Promise((resolve, reject) =>
       start(this.service, serviceCall, { caller, resolve, reject })
@@ -117,14 +120,17 @@ export class EtcdStore {
     return { revision, compactRevision: machine.etcdCompactRevision, range, count, keysAt };
   }
 
-  /** Runs steps: the first ones at once, the others in the scheduler, until the call ends. */
+  /**
+   * Runs a long computation: its first steps at once, and the rest in time slices of the scheduler.
+   * It is aborted if the call ends.
+   */
   run<Result>(call: Call, steps: Steps<Result>): Promise<Result> {
     const { scheduler } = this.service.host;
     return runSteps(steps, { scheduler, call, largeReads: this.#largeReads });
   }
 }
 
-/** Returns the time for which the node works on a request. */
+/** Returns the timeout of a request: the client's, but at most etcd's limit of 7 seconds. */
 export function timeoutOf({ timeoutMs }: Call): number {
   return Math.min(timeoutMs ?? Infinity, TIMEOUT_MS_MAX);
 }

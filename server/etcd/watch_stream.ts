@@ -1,10 +1,11 @@
 // etcd's service Watch. A client creates and cancels watches on one stream, and pulls their responses.
 //
-// A client resumes a quiet watch at a revision that the store may have compacted by itself. The watch goes on
-// if the node can prove that it misses no event (core/kv/mvcc/resumption.ts).
+// A client resumes a quiet watch at a revision that the store may have compacted automatically. The
+// watch goes on if the node can prove that it misses no event (core/kv/mvcc/resumption.ts).
 //
-// Before the cluster version that allows the proof, and by a setting, the node instead moves such a client on
-// with progress responses that it has not asked for. etcd sends none, and some programs crash on them.
+// Before the cluster version that allows this proof, or if a setting asks for it, the node advances
+// such a client's revision with progress responses that it has not asked for. etcd sends no such
+// responses, and some programs crash on them.
 
 import { ApiError } from "@raftkv/core/api";
 import { eventsToResume } from "@raftkv/core/internal";
@@ -25,19 +26,28 @@ import type { EtcdStore } from "./store.ts";
 import { eventFormat, eventOf, fragmentsOf } from "./watcher.ts";
 import type { Timer } from "../host/host.ts";
 
-/** The most watches of a node. Each KiB in the bounds of a range counts as one more. */
+/**
+ * The maximum number of etcd watches on a node. Each KiB in the bounds of a watch's range counts as
+ * one more watch.
+ */
 const WATCHES_MAX = 100_000;
 /** The interval of `progress_notify`. etcd's is ten minutes. */
 const PROGRESS_MS = 60_000;
 /** The interval at which a node looks for streams that need a progress response. */
 const POLL_MS = 250;
-/** The id of a response that belongs to no watch, or to all. */
+/** The `watch_id` of a response that belongs to no watch, or to all watches of the stream. */
 const NO_WATCH = -1;
-/** The most compacted watches of a stream that its client can still cancel. */
+/**
+ * How many ids of watches that a compaction has ended a stream remembers, in order to confirm their
+ * cancellation.
+ */
 const COMPACTED_IDS_MAX = 1_024;
 const KINDS = ["put", "delete"] as const;
 
-/** The reasons for which a watch ends, as Go prints etcd's errors. */
+/**
+ * The `cancel_reason` of a watch that is denied, by failure code. The texts are etcd's errors as Go
+ * prints them.
+ */
 const DENIALS: Partial<Record<ApiError["code"], string>> = {
   unauthenticated: "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
   permission_denied: "rpc error: code = PermissionDenied desc = etcdserver: permission denied",
@@ -80,13 +90,13 @@ interface WatchNode {
 }
 
 interface Watch extends RangeWatch {
-  /** The revision that its client has asked for, or 0. */
+  /** The `start_revision` that the client has asked for; 0 to watch from now on. */
   readonly startRevision: number;
   readonly mayFragment: boolean;
   readonly reportsProgress: boolean;
-  /** The revision after which its client would resume it. */
+  /** The last revision that the client was told about, after which it would resume this watch. */
   toldRevision: number;
-  /** Whether it has had no events in this interval of `progress_notify`. */
+  /** Whether the watch has had no events in the current interval of `progress_notify`. */
   isQuiet: boolean;
 }
 
@@ -98,13 +108,16 @@ class WatchStream {
   /** The watches that a compaction has ended. etcd still confirms their cancellation. */
   readonly #compactedIds = new Set<Watch["id"]>();
   #idNext = 0;
-  /** The share of its watches in the node's limit. */
+  /** How much this stream's watches count towards `WATCHES_MAX`. */
   #weight = 0;
   /** A lower bound of the revisions that were last reported to the watches. */
   #toldRevision = Infinity;
-  /** The last revision of which a watch may have had events. */
+  /** The highest revision of an event that was sent on this stream. */
   #eventRevision = 0;
-  /** A watch whose last reported revision is below this one needs a progress response. */
+  /**
+   * A watch whose last reported revision is below this one needs a progress response, before the
+   * store compacts that revision.
+   */
   #agingRevision = 0;
   #progressAtMs: number;
   #isProgressDue = false;
@@ -154,7 +167,10 @@ class WatchStream {
     if (this.#isProgressDue || this.#toldRevision < agingRevision) this.#session.interrupt();
   }
 
-  /** Reads the next request. The watches go on after the last one. */
+  /**
+   * Starts to read the client's next request. The watches go on even after the client has sent its
+   * last one.
+   */
   #receive(requests: AsyncIterator<WatchRequest>): void {
     this.#request = null;
     requests.next().then(({ done, value }) => {
@@ -183,7 +199,8 @@ class WatchStream {
     const key = request.key.length === 0 ? Uint8Array.of(0) : request.key;
     const { start, end } = keyRangeOf({ key, rangeEnd: request.rangeEnd });
     const needs = [{ kind: "range", mode: "read", range: { start, end } }] as const;
-    // With the first watch the stream has waited until the node had its state.
+    // A further watch needs no read: for the first one, the stream has already waited until the
+    // node had its state.
     const isAllowed = session.watches.size > 0 &&
       store.service.guard.check(this.#call.caller, needs) === null;
     const denial = isAllowed
@@ -244,7 +261,10 @@ class WatchStream {
     return { header: this.#store.header(), watchId: watch.id, canceled: true, ...fields };
   }
 
-  /** Takes a watch past the compacted revisions, or ends it if it might miss an event. */
+  /**
+   * Moves a watch past the compacted revisions if it provably misses no event, and else cancels it
+   * as compacted.
+   */
   async #resume(watch: Watch): Promise<WatchResponse[]> {
     const store = this.#store;
     const { next: revision } = watch;
@@ -282,7 +302,10 @@ class WatchStream {
     });
   }
 
-  /** Sends all events up to the present revision, and then says so to the watches that need it. */
+  /**
+   * Sends all events up to the current revision, and then sends progress responses to the watches
+   * that need one.
+   */
   async *#reportProgress({ isRequested }: { isRequested: boolean }): AsyncGenerator<WatchResponse> {
     const isDue = this.#isProgressDue;
     const agingRevision = this.#agingRevision;
@@ -293,11 +316,13 @@ class WatchStream {
     }
     const header = this.#store.header(step.value);
     const watches = [...this.#session.watches.values()];
-    // A client resumes all its watches after a response to the whole stream, so none may be ahead of it.
-    // Older clients resume at its revision, and would get the events of that revision again.
+    // A client resumes all its watches after the revision of a stream-wide progress response, so no
+    // watch may start later. Older clients resume at that revision itself, and would get its events
+    // again.
     const mayTellAll = watches.every(({ startRevision }) => startRevision <= header.revision) &&
       (isRequested || this.#eventRevision < header.revision);
-    // Python's client ignores that response, while one with the id of a watch may surprise its programs.
+    // Python's client ignores a stream-wide response, while one with the id of a watch may surprise
+    // its programs.
     const tellsAll = mayTellAll &&
       watches.some((watch) =>
         isRequested || (watch.toldRevision < agingRevision && !watch.reportsProgress)
@@ -321,7 +346,10 @@ function weightOf({ start, end }: Pick<Watch, "start" | "end">): number {
   return 1 + Math.floor((start.length + (end?.length ?? 0)) / 1_024);
 }
 
-/** Returns the reason with which a watch is refused. Any other failure ends its stream. */
+/**
+ * Returns the `cancel_reason` for a watch that is denied. It rethrows any other failure, which ends
+ * the whole stream.
+ */
 function denialOf(thrown: unknown): string {
   const reason = thrown instanceof ApiError ? DENIALS[thrown.code] : undefined;
   if (reason === undefined) throw thrown;

@@ -7,9 +7,10 @@ import { type Event, EventType } from "./protocol/messages.ts";
 import { keyValueOf } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
 
-/** Returns the format of a store's events. */
+/** Returns the `WatchFormat` that converts the store's events into etcd's `Event` messages. */
 export function eventFormat({ machine }: EtcdStore): WatchFormat<Event[]> {
-  // etcd cannot read the records before its compact revision.
+  // etcd cannot read the records before its compact revision. So events up to that revision have no
+  // `prev_kv`, unless the watch has been up to date.
   const hasPast = (revision: number, { isCurrent }: RangeWatch) =>
     isCurrent || revision > machine.etcdCompactRevision;
   return {

@@ -17,23 +17,23 @@ import { type MethodName, METHODS } from "./methods.ts";
 import { decode, encodeInPieces } from "./protobuf.ts";
 import { GrpcError, STATUS, type StatusCode } from "./status.ts";
 
-/** A key of etcd. */
+/** A key of etcd with its value and lease. */
 export interface EtcdPair {
-  /** The key. */
+  /** The bytes of the key. */
   readonly key: Uint8Array;
-  /** Its value. */
+  /** The bytes of the value. */
   readonly value: Uint8Array;
-  /** The revision that created it. */
+  /** The revision at which the key was created. */
   readonly createRevision: number | bigint;
-  /** The id of its lease, or 0. */
+  /** The id of the key's lease, or 0 if it has none. */
   readonly lease: number | bigint;
 }
 
-/** Some keys in their order, from a first one on. */
+/** One page of keys, in ascending order. */
 export interface EtcdPage {
-  /** The keys. */
+  /** The keys of the page, with their values. */
   readonly pairs: readonly EtcdPair[];
-  /** The number of all keys from the first one on. */
+  /** The number of keys from the start of this page to the end of the store. */
   readonly count: number;
   /** The present revision of the store. */
   readonly revision: number;
@@ -43,23 +43,29 @@ export interface EtcdPage {
 export interface EtcdClientOptions {
   /** A token of the store. */
   readonly token?: string | undefined;
-  /** The authority, and the client's certificate and key, in PEM. */
+  /** For TLS: the certificate authority to trust, and the client's certificate and key, all in PEM. */
   readonly tls?:
     | { readonly ca?: string | undefined; readonly cert?: string; readonly key?: string }
     | undefined;
-  /** The time limit of a call. */
+  /** The timeout of each call, in milliseconds. */
   readonly timeoutMs: number;
-  /** Ends all calls. */
+  /** Aborts all calls of the client. */
   readonly signal: AbortSignal;
 }
 
-/** Bounds the memory of one call. */
+/** The maximum size of a response, which bounds the memory of one call. */
 const RESPONSE_BYTES_MAX = 64 * 1_048_576;
 const TOO_LARGE = new GrpcError(STATUS.resourceExhausted, "The response is larger than 64 MiB");
-/** As a key it is the smallest one, and as the end of a range it means that there is none. */
+/**
+ * A single zero byte. In etcd it is the smallest key, and as `range_end` it means that the range
+ * has no end.
+ */
 const ZERO = "\0";
 
-/** One node of etcd or RaftKV. A failed call throws an error with the status of gRPC as its `code`. */
+/**
+ * A gRPC client for one node of etcd or RaftKV. A failed call throws an error whose `code` is the
+ * gRPC status.
+ */
 export class EtcdClient implements Disposable {
   /** The URL of the node. */
   readonly url: string;
@@ -76,13 +82,16 @@ export class EtcdClient implements Disposable {
     this.#token = options.token;
   }
 
-  /** Gets a token for all further calls. */
+  /** Logs in with a user name and password, and uses the resulting token for all further calls. */
   async authenticate(name: string, password: string): Promise<void> {
     this.#token = undefined;
     this.#token = (await this.#call("authenticate", { name, password })).token;
   }
 
-  /** Reads up to `limit` keys after a key or from the first, at a revision or the present one. */
+  /**
+   * Reads up to `limit` keys that follow `after`, or from the first key on. It reads at `revision`,
+   * by default the current one.
+   */
   async page(
     options: { readonly after?: Uint8Array | undefined; limit: number; revision?: number },
   ): Promise<EtcdPage> {
@@ -97,10 +106,11 @@ export class EtcdClient implements Disposable {
     return { pairs: kvs, count: Number(count), revision: Number(header?.revision) };
   }
 
-  /** Stores keys at one revision, and returns it. */
+  /** Stores keys atomically, and returns the revision of the write. */
   async put(pairs: readonly EtcdPair[]): Promise<number> {
     const puts = pairs.map(({ key, value, lease }) => ({ key, value, lease }));
-    // A transaction adds a few bytes, for which the largest value has no room.
+    // A single key is sent as a put: a transaction adds a few bytes, with which the largest value
+    // would not fit.
     const { header } = puts.length === 1
       ? await this.#call("put", puts[0]!)
       : await this.#call("txn", { success: puts.map((requestPut) => ({ requestPut })) });
@@ -113,7 +123,7 @@ export class EtcdClient implements Disposable {
     return grantedTtl > 0 ? Number(grantedTtl) : null;
   }
 
-  /** Creates a lease. */
+  /** Creates a lease with the given id and time to live. */
   async grant(id: number | bigint, seconds: number): Promise<void> {
     await this.#call("leaseGrant", { id, ttl: seconds });
   }

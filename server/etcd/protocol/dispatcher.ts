@@ -13,12 +13,15 @@ import type { Call, EtcdService } from "./service.ts";
 import { ETCD_ERRORS, GrpcError, grpcErrorOf, STATUS } from "./status.ts";
 import type { Clock, Timer } from "../../host/host.ts";
 
-/** The node behind a dispatcher. */
+/** The service, the method implementations and the limits of a `Dispatcher`. */
 export interface DispatcherOptions {
   readonly service: StoreService;
-  /** The methods. An absent one is unimplemented. */
+  /** The implementations of etcd's methods. A call of an absent one fails as unimplemented. */
   readonly methods: Partial<EtcdService>;
-  /** After three of these without a leader, the calls end that require one. */
+  /**
+   * The election timeout. After three times this long without a leader, the calls that require a
+   * leader end.
+   */
   readonly electionTimeoutMs: number;
   /** The largest request; etcd's default if not given. */
   readonly requestBytesMax?: number | undefined;
@@ -30,20 +33,26 @@ export interface Metadata {
   get(name: string): string | undefined;
 }
 
-/** A method of any kind. */
+/** The implementation of an etcd method, whether unary or streaming, without its message types. */
 export type Implementation = (
   request: Message | AsyncIterable<Message>,
   call: Call,
 ) => Promise<Message> & AsyncIterable<Message>;
 
-/** A call's use of the leader. A follower whose disk hangs misses revisions, but still forwards renewals. */
+/**
+ * What a call needs the leader for: to `serve` current data, or only to `forward` lease renewals. A
+ * follower whose disk hangs misses revisions, but can still forward.
+ */
 type LeaderUse = "serve" | "forward";
 
-/** The calls of one node. */
+/**
+ * Opens the calls of etcd's API on one node, and ends them when the node stops or has no leader for
+ * too long.
+ */
 export class Dispatcher {
   readonly service: StoreService;
   readonly #options: DispatcherOptions;
-  /** The calls whose signals are in use. */
+  /** The open calls that have created their abort signal, and so can be ended early. */
   readonly #signaled = new Map<OpenCall, LeaderUse>();
   /** The time since which the node has had no leader for each use. */
   readonly #leaderlessSinceMs: Record<LeaderUse, number> = { serve: Infinity, forward: Infinity };
@@ -53,7 +62,10 @@ export class Dispatcher {
     this.#options = options;
   }
 
-  /** Returns the sender of a call. etcd's clients send their token bare, and in either of two fields. */
+  /**
+   * Identifies the caller of a call. etcd's clients send their token without `Bearer`, in either
+   * `token` or `authorization`.
+   */
   callerOf(metadata: Metadata, { address = "", commonName }: Client): Caller {
     const authorization = metadata.get("authorization");
     const token = metadata.get("token") ?? bearerIn(authorization) ?? authorization;
@@ -62,8 +74,8 @@ export class Dispatcher {
   }
 
   /**
-   * Begins a call. One that waits is admitted during an election: its client may have come from a node that
-   * stops, and would give up.
+   * Begins a call. A streaming or waiting call that requires a leader is admitted during an
+   * election, since its client may have come from a node that is stopping, and would give up.
    *
    * @throws {GrpcError} if its metadata is malformed, or the node cannot serve it now
    */
@@ -91,7 +103,7 @@ export class Dispatcher {
   }
 
   /**
-   * Returns a method.
+   * Returns the implementation of a method.
    *
    * @throws {GrpcError} if the service lacks it
    */
@@ -126,7 +138,10 @@ export class Dispatcher {
     return grpcErrorOf(thrown, caller);
   }
 
-  /** Ends the calls that require a leader, if the node has long had none. Their clients try another node. */
+  /**
+   * A periodic check. If the node has had no leader for three election timeouts, it ends the calls
+   * that require one, so that their clients try another node.
+   */
   review(leaderId: string | null): void {
     const sinceMs = this.#leaderlessSinceMs;
     if (leaderId !== null) {
@@ -143,7 +158,7 @@ export class Dispatcher {
     }
   }
 
-  /** Ends the calls that wait: the node begins to stop. */
+  /** Ends all waiting calls. Called when the node begins to stop. */
   stop(): void {
     for (const call of this.#signaled.keys()) call.end(ETCD_ERRORS.stopped);
   }
@@ -160,7 +175,10 @@ export class Dispatcher {
   }
 }
 
-/** A call from its beginning to its end. Most never use their signal, and cost no timer. */
+/**
+ * A call of etcd's API in progress. Its abort signal and its deadline timer are created on first
+ * use, since most calls never need them.
+ */
 export class OpenCall implements Call {
   readonly caller: Caller;
   readonly connection: object | undefined;
@@ -219,7 +237,10 @@ export function unimplemented(path: string): GrpcError {
   return new GrpcError(STATUS.unimplemented, unimplementedMessage(path));
 }
 
-/** The bytes by which the limit of etcd's transport exceeds that of its log. */
+/**
+ * By how many bytes the message limit of etcd's gRPC transport exceeds its limit on requests for
+ * the log.
+ */
 const TRANSPORT_BYTES = 524_288;
 
 function timeoutMsOf(text: string | undefined): number | null {
@@ -239,5 +260,5 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   u: 1e-3,
   n: 1e-6,
 };
-/** About 25 days. A longer timer would fire at once. */
+/** The longest delay of a timer, about 25 days. A longer one would fire at once. */
 const TIMER_MS_MAX = 0x7fff_ffff;

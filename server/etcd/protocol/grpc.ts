@@ -22,18 +22,18 @@ import { isQuickToEncode, windowOf } from "./response_window.ts";
 import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
 import type { Scheduler } from "../../scheduler.ts";
 
-/** A method, as each of its calls needs it. */
+/** What the calls of one gRPC method share: its message types, metrics and limits. */
 interface Route {
   readonly name: MethodName;
   readonly kind: Method["kind"];
   readonly request: MessageType;
   readonly response: MessageType;
   readonly monitor: RouteMonitor;
-  /** The bytes of large requests that all methods may work on. */
+  /** Limits the total size of the large requests in progress, across all methods. */
   readonly largeRequests: Semaphore;
 }
 
-/** Returns the handler of a node's calls. */
+/** Returns the handler that serves etcd's API over gRPC. */
 export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
   const routes = new Map<string, Route>();
   const largeRequests = new Semaphore(LARGE_CALLS_BYTES_MAX);
@@ -56,16 +56,16 @@ export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
   };
 }
 
-/** The messages of one call. */
+/** Serves one gRPC call: decodes its requests, runs the method, and encodes its responses. */
 class Exchange {
   readonly #dispatcher: Dispatcher;
   readonly #scheduler: Scheduler;
   readonly #route: Route;
   readonly #stream: GrpcStream;
   readonly #caller: Caller;
-  /** Null once the call is counted. */
+  /** The call's pending measurement for the metrics; null once it has been recorded. */
   #observation: Observation | null;
-  /** Undefined if the call is not traced, or has ended. */
+  /** The call's tracing span; undefined if it is not traced, or has ended. */
   #span: Span | undefined;
   /** The work since the last pause, in bytes. */
   #workBytes = 0;
@@ -87,7 +87,10 @@ class Exchange {
     this.#span = this.#observation.span;
   }
 
-  /** Serves the call. Ends when that has ended or, if it may take any time, has begun. */
+  /**
+   * Serves the call. Resolves when a unary call has ended, or when a streaming or waiting call has
+   * begun.
+   */
   async serve(): Promise<void> {
     const stream = this.#stream;
     const { name, kind, request: type } = this.#route;
@@ -123,8 +126,8 @@ class Exchange {
   }
 
   /**
-   * Queues a large request, and then works on it. Its bytes count in the budget, which delays
-   * reading further ones.
+   * Waits until a large request may be processed, and then runs `work`. Meanwhile its bytes count
+   * against the memory budget, which delays the reading of further large requests.
    */
   async #queueLarge(sizeBytes: number, work: () => Promise<Message>): Promise<Message> {
     const { budget } = this.#dispatcher.service;
@@ -141,7 +144,10 @@ class Exchange {
     }
   }
 
-  /** Serves a call that may take any time. It counts when it begins: its duration says nothing of the node. */
+  /**
+   * Serves a streaming or waiting call. It is recorded in the metrics when it begins, since its
+   * duration says nothing about the node.
+   */
   async #serveLong(
     method: Implementation,
     request: Message | AsyncIterable<Message>,
@@ -168,7 +174,7 @@ class Exchange {
     let isFirst = true;
     try {
       for (let bytes; (bytes = await this.#stream.receive(this.#admit)) !== null;) {
-        // The first message has counted as the call.
+        // The first message was already counted, as the call itself.
         if (!isFirst) clients.onRequest(this.#caller);
         isFirst = false;
         if (this.#mustPause(bytes.length)) await this.#scheduler.pause();
@@ -179,16 +185,18 @@ class Exchange {
     }
   }
 
-  /** A large message is read only from a caller with a valid token. */
+  /** Checks the size of a large message and the caller's token before the message is read. */
   readonly #admit = async (sizeBytes: number): Promise<void> => {
     this.#dispatcher.checkSize(sizeBytes);
     await requireToken(this.#dispatcher.service, this.#caller);
   };
 
   /**
-   * Sends a response. Returns null if it has left, and else a promise for that.
+   * Sends a response. Returns null if it was sent at once, and else a promise that resolves when it
+   * is sent.
    *
-   * @param call A unary call. Its response needs a window if it is large.
+   * @param call Given for a unary call, whose response must first reserve a memory window if it is
+   *   large.
    */
   #send(response: Message, call?: OpenCall): Promise<void> | null {
     const bytes = encode(this.#route.response, response);
@@ -221,7 +229,7 @@ class Exchange {
   ): Promise<void> {
     for (const piece of encodeInPieces(this.#route.response, response)) {
       window?.onBlocked();
-      // Pieces that need not wait share a write.
+      // Await only if blocked, so that chunks that need not wait share a socket write.
       const blocked = piece === null ? null : this.#stream.send(piece);
       if (blocked !== null) await blocked;
       window?.onTaken();
@@ -230,7 +238,10 @@ class Exchange {
     }
   }
 
-  /** Counts a message. Those of a stream that need not wait would keep the event loop from other work. */
+  /**
+   * Counts the work for a message, and returns whether to pause. A stream that never has to wait
+   * would otherwise keep the event loop from other work.
+   */
   #mustPause(sizeBytes: number): boolean {
     this.#workBytes += sizeBytes + MESSAGE_WORK_BYTES;
     if (this.#workBytes < PIECE_BYTES) return false;
@@ -263,7 +274,7 @@ class Exchange {
 const WRITES: ReadonlySet<MethodName> = new Set(
   ["put", "deleteRange", "txn", "compact", "leaseGrant", "leaseRevoke"] as const,
 );
-/** The work of any message, as the size of one that takes as long. */
+/** The fixed cost of a message, expressed as the number of bytes that take as long to process. */
 const MESSAGE_WORK_BYTES = 1_024;
 const NOT_ONE_MESSAGE = new GrpcError(
   STATUS.internal,

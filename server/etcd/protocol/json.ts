@@ -35,7 +35,7 @@ export async function parseJson(
   return messageOf(type, input.result) ?? fail("The body is not an object");
 }
 
-/** Returns the messages of a stream, which follow each other in one text. The last may be malformed. */
+/** Splits the concatenated JSON objects of a streaming request. The last one may be malformed. */
 export function* splitJson(text: string): Generator<string> {
   let start = 0;
   let depth = 0;
@@ -102,7 +102,7 @@ function valueOf(field: Field, json: unknown): unknown {
   }
 }
 
-/** Takes either alphabet, with or without padding. */
+/** Decodes base64 or base64url, with or without padding; undefined if the text is invalid. */
 function bytesOfBase64(text: string): Uint8Array | undefined {
   try {
     return Uint8Array.fromBase64(text, { alphabet: /[_-]/.test(text) ? "base64url" : "base64" });
@@ -116,8 +116,8 @@ function fail(reason: string): never {
 }
 
 /**
- * Writes a message: a small one in one piece, and a large one in pieces that each take little time. A piece
- * may be empty.
+ * Yields the JSON of a message: a small one as one string, and a large one in chunks that each take
+ * little time to write. A chunk may be empty.
  */
 export function* jsonPieces(type: MessageType, message: Message): Generator<string> {
   let piece = "";

@@ -2,7 +2,10 @@
 
 let loading: Promise<typeof import("./grpc.ts")> | undefined;
 
-/** Returns the module that serves gRPC. Once a call has resolved, no later one waits for the runtime. */
+/**
+ * Imports the module that serves gRPC. The promise is cached, so later calls do not wait for the
+ * module loader.
+ */
 export function loadGrpc(): Promise<typeof import("./grpc.ts")> {
   return loading ??= import("./grpc.ts");
 }

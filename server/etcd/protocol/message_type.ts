@@ -1,4 +1,5 @@
-// The table of messages in the form that the codecs walk, and the size of a message.
+// Converts the declarations in `schema.ts` into the message types that the codecs use, and computes
+// the encoded size of a message.
 
 import { Buffer } from "node:buffer";
 import { varintBytes } from "@raftkv/core/codec";
@@ -8,23 +9,23 @@ import { ENUMS, type MessageName, MESSAGES } from "./schema.ts";
 /** A message of any type. */
 export type Message = Record<string, unknown>;
 
-/** The type of a message. */
+/** Describes a Protocol Buffers message for the codecs: its fields and their defaults. */
 export interface MessageType {
-  /** In the order of their numbers. */
+  /** The fields, in the order of their numbers. */
   readonly fields: Field[];
   readonly byNumber: (Field | undefined)[];
-  /** By each name that JSON may use. */
+  /** The fields by each name that JSON may use for them. */
   readonly byJsonName: Map<string, Field>;
-  /** The message that no bytes decode to. */
+  /** The default values of the fields, which is what an empty input decodes to. */
   readonly defaults: Message;
 }
 
 /** A field of a message. */
 export interface Field {
   readonly name: string;
-  /** Its name in etcd, which JSON uses. */
+  /** The field's name in etcd's `.proto`, which the JSON uses. */
   readonly jsonName: string;
-  /** Its number and wire type, as they precede each value. */
+  /** The Protocol Buffers tag that precedes each value: the field's number and wire type. */
   readonly tag: number;
   readonly kind: "int64" | "uint64" | "bool" | "enum" | "bytes" | "string" | "message";
   readonly isList: boolean;
@@ -39,7 +40,7 @@ export interface Field {
 /** The wire types of Protocol Buffers that etcd uses. */
 export const WIRE = { varint: 0, delimited: 2 } as const;
 
-/** Large messages are encoded and sent in pieces of about this size. */
+/** Large messages are encoded and sent in chunks of about this size. */
 export const PIECE_BYTES = 65_536;
 
 const types = new Map<MessageName, MessageType>();
@@ -49,7 +50,8 @@ export function typeOf(name: MessageName): MessageType {
   const known = types.get(name);
   if (known !== undefined) return known;
   const type: MessageType = { fields: [], byNumber: [], byJsonName: new Map(), defaults: {} };
-  // A transaction contains transactions.
+  // Cached before its fields are resolved, since types are recursive: a transaction contains
+  // transactions.
   types.set(name, type);
   for (const [fieldName, declared] of Object.entries<Declared>(MESSAGES[name])) {
     const field = fieldOf(fieldName, declared);
@@ -91,12 +93,18 @@ export function isWritten(field: Field, value: unknown): boolean {
   return field.kind === "bytes" ? (value as Uint8Array | string).length > 0 : Boolean(value);
 }
 
-/** The size above which a result need only be some larger number. */
+/**
+ * Lets measuring stop early: above `sizeBytesMax`, the result is only some larger number, not the
+ * exact size.
+ */
 export interface SizeLimit {
   readonly sizeBytesMax: number;
 }
 
-/** Returns the size of a message in Protocol Buffers. By default it is exact up to that of a piece. */
+/**
+ * Returns the size of a message in Protocol Buffers. It is exact only up to `limit`, by default
+ * `PIECE_BYTES`.
+ */
 export function sizeOf(type: MessageType, message: Message, limit: SizeLimit = PIECE): number {
   let sizeBytes = 0;
   for (const field of type.fields) {
@@ -137,7 +145,10 @@ export function pagesOf(field: Field, value: unknown): Iterable<readonly unknown
   return [field.isList ? value as readonly unknown[] : [value]];
 }
 
-/** Returns an integer as decoded messages have it. */
+/**
+ * Returns a 64-bit integer as a number if it is a safe integer, and else as a bigint, as in decoded
+ * messages.
+ */
 export function int64Of(value: bigint): number | bigint {
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value;
@@ -153,7 +164,10 @@ function integerBytes(value: number | bigint): number {
   return value >= 2 ** 63 ? 10 : value >= 2 ** 56 ? 9 : Math.min(8, varintBytes(Number(value)));
 }
 
-/** The size that stands for a paged list, which only the encoder measures. */
+/**
+ * The size that `sizeOf` reports for a message with a `PagedList`. It only marks the message as
+ * large, since only the encoder measures such a list.
+ */
 const PAGED_BYTES = 2 * PIECE_BYTES;
 const PIECE = { sizeBytesMax: PIECE_BYTES };
 const NO_ITEMS = Object.freeze([]);

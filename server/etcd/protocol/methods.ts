@@ -12,16 +12,21 @@ import type { MessageName } from "./schema.ts";
 
 /** A method that the node serves. */
 export interface Method {
-  /** A `waiting` method is unary, but may take any time. */
+  /**
+   * How the method is called. A `waiting` method is unary, but may block indefinitely, as `Lock` does.
+   */
   readonly kind: "unary" | "waiting" | "serverStream" | "bidirectional";
   readonly request: MessageName;
   readonly response: MessageName;
   readonly grpcPath: string;
-  /** Its paths in the gateway, after the version. */
+  /** The method's paths in the JSON gateway, after a prefix such as `/v3`. */
   readonly gatewayPaths: readonly string[];
 }
 
-/** The release of etcd that the node answers as. Clients choose features by it, and parse only numbers. */
+/**
+ * The etcd release that the node reports as its version. Clients choose features by it, and parse
+ * only numbers.
+ */
 export const ETCD_VERSION = "3.5.33";
 
 const KV = "/etcdserverpb.KV";
@@ -230,13 +235,19 @@ export const METHODS = {
 /** The name of a method. */
 export type MethodName = keyof typeof METHODS;
 
-/** Returns the message for a path without a method. It names the command that does the job, if one does. */
+/**
+ * Returns the error message for a path that the node does not implement. It names the `raftkv`
+ * command to use instead, if there is one.
+ */
 export function unimplementedMessage(path: string): string {
   const instead = INSTEAD.find(([pattern]) => pattern.test(path))?.[1];
   return `raftkv: ${path} is not implemented${instead === undefined ? "" : `: ${instead}`}`;
 }
 
-/** Each pattern matches the path in gRPC and that in the gateway. */
+/**
+ * What to use instead of the etcd methods that are not implemented. Each pattern matches both the
+ * gRPC path and the gateway path.
+ */
 const INSTEAD: readonly (readonly [RegExp, string])[] = [
   [/member\/?add$/i, "use raftkv member add"],
   [/member\/?remove$/i, "use raftkv member remove"],

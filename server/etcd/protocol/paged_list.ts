@@ -4,7 +4,7 @@
 export class PagedList<Item> {
   /** Reads the items from the start. Each call returns the same ones. A page may be empty. */
   readonly read: () => Iterable<readonly Item[]>;
-  /** The number of items that are in memory meanwhile. */
+  /** How many items are in memory at a time while the list is read. */
   readonly heldCount: number;
 
   constructor(read: () => Iterable<readonly Item[]>, heldCount: number) {

@@ -19,7 +19,7 @@ import { PagedList } from "./paged_list.ts";
 import { ETCD_ERRORS, GrpcError, STATUS } from "./status.ts";
 
 /**
- * Decodes a message without its prefix. Its bytes are parts of the given ones.
+ * Decodes a message without its gRPC prefix. Its byte fields are views of `bytes`, not copies.
  *
  * @throws {GrpcError} if it is malformed, or has more parts than any valid request
  */
@@ -33,7 +33,10 @@ export function decode(type: MessageType, bytes: Uint8Array): Message {
   }
 }
 
-/** A transaction has at most 128 levels, and two messages on each. */
+/**
+ * The maximum nesting depth of a request. A transaction has at most 128 levels, with two messages
+ * on each.
+ */
 const DEPTH_MAX = 260;
 /** Most items in all lists of a message. */
 const ITEMS_MAX = 32_768;
@@ -104,7 +107,10 @@ class Decoder {
     }
   }
 
-  /** Reads a length, and ends the reader after so many bytes. Returns the end that it had. */
+  /**
+   * Reads a length prefix, and limits the reader to that many bytes. Returns the previous limit,
+   * for the caller to restore.
+   */
   #enter(): number {
     const reader = this.#reader;
     const { len: outerEnd } = reader;
@@ -135,8 +141,9 @@ export function encode(type: MessageType, message: Message): Uint8Array | null {
 }
 
 /**
- * Encodes a message with its prefix, a piece in each step, so that no more than that is in memory. A step
- * that only measures or reads yields null. The prefix has the size, so a paged list is read twice.
+ * Encodes a message with its gRPC prefix, one chunk per step, so that only one chunk is in memory.
+ * A step that only measures or reads yields null. The prefix contains the size, so a paged list is
+ * read twice.
  */
 export function* encodeInPieces(type: MessageType, message: Message): Generator<Uint8Array | null> {
   const layout = yield* measure(type, message);
@@ -145,7 +152,7 @@ export function* encodeInPieces(type: MessageType, message: Message): Generator<
   if (writer.pos > 0) yield writer.finish();
 }
 
-/** The size of a large message. */
+/** The measured sizes of a large message and of the large messages nested in it. */
 interface Layout {
   readonly sizeBytes: number;
   /** The layouts of the large messages in it, by their positions among all its values. */
@@ -210,13 +217,16 @@ function* writeInPieces(
   }
 }
 
-/** Ends a step. Other messages use the writer before the next one. */
+/**
+ * Yields what the shared writer holds, and resets it afterwards. Other messages may use the writer
+ * before this one goes on.
+ */
 function* flush(): Generator<Uint8Array | null, void> {
   yield writer.pos > 0 ? writer.finish() : null;
   writer.pos = 0;
 }
 
-/** Serves all messages, since each step empties it first. */
+/** One writer that all messages share. That is safe, since each step empties it first. */
 const writer = new protobufjs.Writer();
 
 function writePrefix(sizeBytes: number): void {

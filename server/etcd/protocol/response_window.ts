@@ -1,5 +1,6 @@
 // The memory that a large response of etcd's API holds until it is sent, over gRPC or the gateway:
-// its window and its pin (../../flow/mod.ts).
+// its window (reserved memory for encoding) and its pin (old data that it keeps alive). See
+// ../../flow/mod.ts.
 
 import { WINDOW_BYTES, type WindowRequest } from "../../flow/mod.ts";
 import type { ServingNode } from "../../service/services.ts";
@@ -7,7 +8,10 @@ import { type Message, type MessageType, sizeOf } from "./message_type.ts";
 import { PagedList } from "./paged_list.ts";
 import type { Call } from "./service.ts";
 
-/** Returns what a response holds while it is sent in pieces. The values of a read stay in the store. */
+/**
+ * Returns the memory to reserve for a response that is sent in chunks, and the data that it keeps
+ * alive. The values of a read stay in the store, and so need no reservation.
+ */
 export function windowOf(
   type: MessageType,
   response: Message,
@@ -18,8 +22,8 @@ export function windowOf(
     const sizeBytes = objectBytes + sizeOf(type, response, { sizeBytesMax: Infinity });
     return { sizeBytes: WINDOW_BYTES, pin: { kind: "values", sizeBytes }, overdraws: true };
   }
-  // Half a window still fits when long responses have taken all whole ones.
-  // Many messages need a whole one in any case, so they are not measured.
+  // A short response asks for half a window, which still fits when long responses have taken all whole
+  // ones. A response with many nested messages needs a whole one in any case, so it is not measured.
   const isShort = objectBytes < WINDOW_BYTES / 2 &&
     sizeOf(type, response, { sizeBytesMax: WINDOW_BYTES }) < WINDOW_BYTES;
   const sizeBytes = objectBytes + (isShort ? WINDOW_BYTES / 2 : WINDOW_BYTES);
@@ -27,8 +31,9 @@ export function windowOf(
 }
 
 /**
- * Whether the response of a window needs no pause, since it is short and has few messages. To copy its
- * values takes less time than to encode one piece of many.
+ * Whether a response can be encoded without pausing, judging by the size of its window: it is short
+ * and has few nested messages. Copying its values takes less time than encoding one chunk of a
+ * response with many.
  */
 export function isQuickToEncode({ sizeBytes }: Pick<WindowRequest, "sizeBytes">): boolean {
   return sizeBytes <= WINDOW_BYTES / 2 + QUICK_OBJECTS_MAX * OBJECT_BYTES;
@@ -36,7 +41,10 @@ export function isQuickToEncode({ sizeBytes }: Pick<WindowRequest, "sizeBytes">)
 
 const QUICK_OBJECTS_MAX = 16;
 
-/** Counts the messages that are in memory at a time. The encoder reads one paged list after the other. */
+/**
+ * Counts the nested messages of a response that are in memory at the same time. The encoder reads
+ * one paged list after the other, so only the largest counts.
+ */
 function objectCountOf(type: MessageType, response: Message): number {
   let count = 0;
   let pagedCount = 0;

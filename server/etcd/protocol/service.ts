@@ -7,10 +7,10 @@ import type { MessageName } from "./schema.ts";
 
 export { GrpcError, STATUS, type StatusCode } from "./status.ts";
 
-/** One call of a method. */
+/** The context of one call of an etcd method. */
 export interface Call {
   readonly caller: Caller;
-  /** Stands for its connection, if it has one. */
+  /** Identifies the call's connection, if it has one. */
   readonly connection?: object | undefined;
   /** The time limit that the client has set, from the beginning of the call; null if it has set none. */
   readonly timeoutMs: number | null;
@@ -32,16 +32,18 @@ export type Unary<Request extends MessageName, Response extends MessageName> = (
   call: Call,
 ) => Promise<Encodable<Response>>;
 
-/** A method with a stream of responses. The next one is pulled when the client has room for it. */
+/**
+ * A method with a stream of responses. The next one is pulled when the client is ready to receive it.
+ */
 export type ServerStream<Request extends MessageName, Response extends MessageName> = (
   request: Decoded<Request>,
   call: Call,
 ) => AsyncIterable<Encodable<Response>>;
 
 /**
- * A method with a stream in each direction. The client may send only as fast as the method pulls requests.
- * They end when the client has sent its last one, which does not end the call. They throw the reason of
- * the signal.
+ * A method with a stream in each direction. The client may send only as fast as the method pulls
+ * requests. `requests` ends when the client has sent its last one, which does not end the call. If
+ * the call is aborted, `requests` throws the reason of its signal.
  */
 export type Bidirectional<Request extends MessageName, Response extends MessageName> = (
   requests: AsyncIterable<Decoded<Request>>,
@@ -49,8 +51,9 @@ export type Bidirectional<Request extends MessageName, Response extends MessageN
 ) => AsyncIterable<Encodable<Response>>;
 
 /**
- * The methods of `methods.ts`. One fails with a `GrpcError`, or with an `ApiError`, which gets etcd's status
- * and text. A large response is encoded in slices, so it must not change.
+ * The implementations of the methods in `methods.ts`. A method fails with a `GrpcError`, or with an
+ * `ApiError`, which is translated to etcd's status and text. A large response is encoded over
+ * several time slices, so it must not change after it is returned.
  */
 export type EtcdService = { readonly [Name in MethodName]: Signature<typeof METHODS[Name]> };
 

@@ -11,7 +11,10 @@ const etcdError = (code: StatusCode, text: string) => new GrpcError(code, `etcds
 
 const ownError = (code: StatusCode, text: string) => new GrpcError(code, `raftkv: ${text}`);
 
-/** The errors that etcd's clients know by their texts, and those of the limits that etcd lacks. */
+/**
+ * etcd's errors, which its clients recognize by their exact text, and RaftKV's own errors for
+ * limits that etcd does not have.
+ */
 export const ETCD_ERRORS = {
   keyMissing: etcdError(STATUS.invalidArgument, "key is not provided"),
   keyNotFound: etcdError(STATUS.invalidArgument, "key not found"),
@@ -50,7 +53,9 @@ export const ETCD_ERRORS = {
   timedOut: etcdError(STATUS.unavailable, "request timed out"),
   deadlineExceeded: new GrpcError(STATUS.deadlineExceeded, "context deadline exceeded"),
   canceled: new GrpcError(STATUS.canceled, "context canceled"),
-  /** The services Lock and Election pass this failure on without its status. */
+  /**
+   * Like `leaseNotFound`, but with the status Unknown, as etcd's services Lock and Election report it.
+   */
   contenderLeaseNotFound: etcdError(STATUS.unknown, "requested lease not found"),
   sessionExpired: new GrpcError(STATUS.unknown, "mutex: session is expired"),
   notElected: new GrpcError(STATUS.unknown, "election: not leader"),
