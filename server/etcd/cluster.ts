@@ -51,7 +51,7 @@ export function clusterMethods(
     // An alarm clears automatically, so there is never one to deactivate.
     alarm: ({ action }, call) =>
       store.read(call, { needs: TOKEN }, () => {
-        if (action === AlarmAction.ACTIVATE) throw ETCD_ERRORS.alarmByHand;
+        if (action === AlarmAction.ACTIVATE) throw ETCD_ERRORS.manualAlarm;
         return {
           header: store.header(),
           alarms: action === AlarmAction.GET ? alarmsOf(store, reports) : [],

@@ -42,10 +42,10 @@ type Method = "lock" | "unlock" | "campaign" | "proclaim" | "leader" | "observe"
 
 /** Returns the methods of the services Lock and Election. */
 export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> {
-  const wins = new Wins();
+  const wins = new RecentWinners();
   return {
     async lock({ name, lease }, call) {
-      const won = await new Queue(store, name, call).join({ lease, value: EMPTY }, wins);
+      const won = await new ContenderQueue(store, name, call).join({ lease, value: EMPTY }, wins);
       if (won === null) throw ETCD_ERRORS.sessionExpired;
       return { header: store.header(won.revision), key: won.key };
     },
@@ -56,7 +56,7 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> 
     },
 
     async campaign({ name, lease, value }, call) {
-      const won = await new Queue(store, name, call).join({ lease, value }, wins);
+      const won = await new ContenderQueue(store, name, call).join({ lease, value }, wins);
       if (won === null) throw ETCD_ERRORS.notElected;
       const leader = { name, key: won.key, rev: won.createRevision, lease: won.lease };
       return { header: store.header(won.joinRevision), leader };
@@ -66,18 +66,18 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> 
       if (leader === undefined) throw ETCD_ERRORS.leaderMissing;
       const operations = [contenderPut(leader.key, { value, lease: leader.lease })];
       const txn = { compares: [isLeader(leader)], operations, otherwise: [] };
-      const { succeeded, revision } = await write(store, txn, call).catch(rethrowAsContender);
+      const { succeeded, revision } = await write(store, txn, call).catch(rethrowAsLockError);
       if (!succeeded) throw ETCD_ERRORS.notElected;
       return { header: store.header(revision) };
     },
 
     async leader({ name }, call) {
-      const { record, revision } = await new Queue(store, name, call).first();
+      const { record, revision } = await new ContenderQueue(store, name, call).first();
       if (record === undefined) throw ETCD_ERRORS.nobodyElected;
       return { header: store.header(revision), kv: keyValueOf(record) };
     },
 
-    observe: ({ name }, call) => new Queue(store, name, call).observe(),
+    observe: ({ name }, call) => new ContenderQueue(store, name, call).observe(),
 
     async resign({ leader }, call) {
       if (leader === undefined) throw ETCD_ERRORS.leaderMissing;
@@ -103,7 +103,7 @@ interface Winner {
  * A contender's key in the queue of a lock or election, right after a call has created it or taken
  * it over.
  */
-interface Place extends Pick<Winner, "createRevision" | "joinRevision"> {
+interface ContenderKey extends Pick<Winner, "createRevision" | "joinRevision"> {
   readonly modRevision: number;
   /**
    * Whether an earlier call may already have won with this key. If so, this call must not delete it
@@ -117,7 +117,7 @@ interface Place extends Pick<Winner, "createRevision" | "joinRevision"> {
  * revision. No call that gives up deletes such a key any more. Only the latest are remembered: a
  * forgotten one just costs its holder a write if it asks again.
  */
-class Wins {
+class RecentWinners {
   readonly #revisions = new Set<number>();
 
   has(createRevision: number): boolean {
@@ -126,12 +126,12 @@ class Wins {
 
   add(createRevision: number): void {
     const revisions = this.#revisions.add(createRevision);
-    if (revisions.size > WINS_MAX) revisions.delete(revisions.values().next().value!);
+    if (revisions.size > RECENT_WINNERS_MAX) revisions.delete(revisions.values().next().value!);
   }
 }
 
 /** The queue of contenders for one lock or election, as one call sees it. */
-class Queue {
+class ContenderQueue {
   readonly #store: EtcdStore;
   readonly #call: Call;
   readonly #keys: KeyRange;
@@ -157,7 +157,10 @@ class Queue {
    * only if no call can have won with it before its own write, and none has written it since. A call
    * therefore wins only as the last writer of its key, or after another that did.
    */
-  async join(contender: Omit<CampaignRequest, "name">, wins: Wins): Promise<Winner | null> {
+  async join(
+    contender: Omit<CampaignRequest, "name">,
+    wins: RecentWinners,
+  ): Promise<Winner | null> {
     const store = this.#store;
     const call = this.#call;
     // A denied call must leave no lease behind.
@@ -167,7 +170,7 @@ class Queue {
     const bytes = keyToBytes(`${this.#keys.start}${lease.toString(16)}` as Key);
     const put = contenderPut(bytes, { lease, value: contender.value });
     const own = oneKey(bytes);
-    const place = await this.#enter(put, wins).catch(rethrowAsContender);
+    const place = await this.#enter(put, wins).catch(rethrowAsLockError);
     const { createRevision, modRevision, joinRevision } = place;
     try {
       await this.#awaitEarlier(createRevision);
@@ -175,7 +178,7 @@ class Queue {
       call.signal.throwIfAborted();
       if (record?.createRevision !== createRevision) return null;
       if (record.modRevision !== modRevision && !wins.has(createRevision)) {
-        const again = putOf({ ...KEPT, key: bytes });
+        const again = putOf({ ...TOUCH_ONLY_PUT, key: bytes });
         if (!(await this.#rewrite(again, createRevision)).succeeded) return null;
       }
       wins.add(createRevision);
@@ -189,13 +192,13 @@ class Queue {
   }
 
   /** Creates the key of a contender, or takes it over from an earlier call. */
-  async #enter(put: EtcdPut, wins: Wins): Promise<Place> {
+  async #enter(put: EtcdPut, wins: RecentWinners): Promise<ContenderKey> {
     const own = { start: put.key, end: keyAfter(put.key) };
     while (true) {
       const { revision: joinRevision, results: [found] } = await write(this.#store, {
         compares: [{ ...own, target: "create", relation: "=", operand: 0 }],
         operations: [put],
-        otherwise: [{ ...ONE_RECORD, ...own }],
+        otherwise: [{ ...OLDEST_KEY_RANGE, ...own }],
       }, this.#call);
       const before = recordIn(found);
       const { createRevision = joinRevision, modRevision = joinRevision } = before ?? {};
@@ -214,7 +217,7 @@ class Queue {
     const own = { start: put.key, end: keyAfter(put.key) };
     return write(this.#store, {
       compares: [{ ...own, target: "create", relation: "=", operand: createRevision }],
-      operations: [put, { ...ONE_RECORD, ...this.#keys }],
+      operations: [put, { ...OLDEST_KEY_RANGE, ...this.#keys }],
       otherwise: [],
     }, this.#call);
   }
@@ -268,7 +271,7 @@ class Queue {
   }
 
   async #read(fields: Partial<EtcdRange>, serializable = false) {
-    const range = { ...ONE_RECORD, ...this.#keys, ...fields };
+    const range = { ...OLDEST_KEY_RANGE, ...this.#keys, ...fields };
     const options = { call: this.#call, serializable };
     while (true) {
       try {
@@ -276,7 +279,7 @@ class Queue {
         return { record, revision };
       } catch (thrown) {
         // Once a call has begun to wait, it retries through a Raft election, however long that takes.
-        const isLeaderless = thrown instanceof ApiError && LEADERLESS.includes(thrown.code);
+        const isLeaderless = thrown instanceof ApiError && NO_LEADER_CODES.includes(thrown.code);
         if (!this.#hasWaited || !isLeaderless) throw thrown;
         this.#call.signal.throwIfAborted();
         await new Promise<void>((resolve) =>
@@ -313,7 +316,7 @@ function recordIn(result: TxnResponse["results"][number] | undefined): KvRecord 
   return result?.kind === "range" ? result.records[0] : undefined;
 }
 
-function rethrowAsContender(thrown: unknown): never {
+function rethrowAsLockError(thrown: unknown): never {
   const lacksLease = thrown instanceof ApiError && thrown.code === "lease_not_found";
   throw lacksLease ? ETCD_ERRORS.contenderLeaseNotFound : thrown;
 }
@@ -335,7 +338,7 @@ function deletionOf({ start, end }: KeyRange) {
 }
 
 /** The options of a range that reads only the oldest key, by create revision. */
-const ONE_RECORD = {
+const OLDEST_KEY_RANGE = {
   kind: "range",
   revision: 0,
   limit: 1,
@@ -349,9 +352,15 @@ const ONE_RECORD = {
 const ALL_EVENTS = { kinds: ["put", "delete"], previous: "none", isCurrent: false } as const;
 const MODES = ["read", "write"] as const;
 const EMPTY = new Uint8Array(0);
-const LEADERLESS: readonly ApiError["code"][] = ["no_leader", "leadership_lost", "timeout"];
+const NO_LEADER_CODES: readonly ApiError["code"][] = ["no_leader", "leadership_lost", "timeout"];
 const RETRY_MS = 100;
-const WINS_MAX = 4_096;
+const RECENT_WINNERS_MAX = 4_096;
 
 /** The fields of a put that changes only the revision of a key. */
-const KEPT = { value: EMPTY, lease: 0, prevKv: false, ignoreValue: true, ignoreLease: true };
+const TOUCH_ONLY_PUT = {
+  value: EMPTY,
+  lease: 0,
+  prevKv: false,
+  ignoreValue: true,
+  ignoreLease: true,
+};

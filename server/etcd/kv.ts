@@ -20,9 +20,9 @@ import {
 } from "@raftkv/core/kv";
 import { finishSteps } from "../steps.ts";
 import type { RequestOp } from "./protocol/messages.ts";
-import { PIECE_BYTES } from "./protocol/message_type.ts";
+import { CHUNK_BYTES } from "./protocol/message_type.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
-import { countOf, deletionOf, putOf, rangeOf, txnOf } from "./requests.ts";
+import { clampToSafeCount, deletionOf, putOf, rangeOf, txnOf } from "./requests.ts";
 import { deleteResponse, putResponse, rangeResponse, txnResponse } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
 
@@ -76,7 +76,10 @@ export function kvMethods(
 
     async compact(request, call) {
       if (request.revision < 0) throw new ApiError("compacted");
-      const command = { kind: "etcd_compact", revision: countOf(request.revision) } as const;
+      const command = {
+        kind: "etcd_compact",
+        revision: clampToSafeCount(request.revision),
+      } as const;
       const { revision } = await store.propose(call, command);
       // A compaction creates no revision that `propose` could wait for. A linearizable read makes
       // sure that the client's next watch on this node sees it.
@@ -129,17 +132,17 @@ export function readRange(
     const { revision, etcdCompactRevision: compactRevision } = store.machine;
     const reason = unreadableReason({ revision, compactRevision }, range.revision);
     if (reason !== null) throw new ApiError(reason);
-    return store.run(call, stepsOf(store, range));
+    return store.run(call, readRangeInSteps(store, range));
   });
 }
 
-function* stepsOf(store: EtcdStore, range: EtcdRange): Steps<RangeAtRevision> {
+function* readRangeInSteps(store: EtcdStore, range: EtcdRange): Steps<RangeAtRevision> {
   const { machine, machine: { revision } } = store;
   if (isOneKey(range)) {
     // Taking a view would make the next write copy its path in the tree. Copying a small value
     // costs less.
     const { records: views, count, more, keysOnly } = finishSteps(readEtcdRange(machine, range));
-    if (views.every(({ value }) => value.length <= PIECE_BYTES)) {
+    if (views.every(({ value }) => value.length <= CHUNK_BYTES)) {
       const records = views.map((record) => ({ ...record, value: record.value.slice() }));
       return { kind: "range", records, count, more, keysOnly, revision };
     }

@@ -68,7 +68,7 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
     },
 
     leaseLeases: (_, call) =>
-      store.read(call, { needs: TO_READ_ALL }, () => store.run(call, list(store))),
+      store.read(call, { needs: READ_ALL_PERMISSION }, () => store.run(call, list(store))),
   };
 }
 
@@ -140,7 +140,7 @@ async function* mapInOrder<Request, Response>(
 ): AsyncGenerator<Response> {
   const iterator = requests[Symbol.asyncIterator]();
   const pending: Promise<{ readonly response: Response }>[] = [];
-  let next: Promise<IteratorResult<Request>> | null = handled(iterator.next());
+  let next: Promise<IteratorResult<Request>> | null = withoutUnhandledRejection(iterator.next());
   while (next !== null || pending.length > 0) {
     const mayRead: boolean = next !== null && pending.length < RENEWALS_MAX;
     const first = await Promise.race([...pending.slice(0, 1), ...mayRead ? [next!] : []]);
@@ -149,8 +149,10 @@ async function* mapInOrder<Request, Response>(
       yield first.response;
     } else if (first.done === true) next = null;
     else {
-      pending.push(handled(respond(first.value).then((response) => ({ response }))));
-      next = handled(iterator.next());
+      pending.push(
+        withoutUnhandledRejection(respond(first.value).then((response) => ({ response }))),
+      );
+      next = withoutUnhandledRejection(iterator.next());
     }
   }
 }
@@ -159,7 +161,7 @@ async function* mapInOrder<Request, Response>(
  * Suppresses the unhandled rejection of a promise that may fail before it is awaited, or after the
  * stream has ended.
  */
-function handled<T>(promise: Promise<T>): Promise<T> {
+function withoutUnhandledRejection<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});
   return promise;
 }
@@ -173,7 +175,7 @@ function secondsOf(ttlMs: number): number {
  * The permission to list leases: read access to all keys. The ids of all leases would let a caller
  * find those that it may revoke or attach keys to.
  */
-const TO_READ_ALL = {
+const READ_ALL_PERMISSION = {
   kind: "range",
   mode: "read",
   range: { start: KEY_FIRST, end: null },

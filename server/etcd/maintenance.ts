@@ -42,16 +42,16 @@ async function openBackup(
 ): Promise<AsyncIterable<SnapshotResponse>> {
   const { service } = store;
   const limit = { timeoutMs: timeoutOf(call) };
-  const { header, pieces, check } = await beginBackup({ service, admin }, call.caller, limit);
-  const responses = responsesOf(pieces, store.header(header.revision));
+  const { header, chunks, check } = await beginBackup({ service, admin }, call.caller, limit);
+  const responses = responsesOf(chunks, store.header(header.revision));
   return new StreamedResponse(responses, { service, check }).open({ pin: service.pinView(), call });
 }
 
 function* responsesOf(
-  pieces: Iterable<Uint8Array>,
+  chunks: Iterable<Uint8Array>,
   header: ResponseHeader,
 ): Generator<SnapshotResponse> {
-  for (const { bytes, isLast } of withEtcdTrailer(pieces)) {
+  for (const { bytes, isLast } of withEtcdTrailer(chunks)) {
     // The real size is known only at the end. Some clients read until `remainingBytes` is 0, so it
     // is positive until then.
     const remainingBytes = isLast ? 0 : ETCD_DIGEST_BYTES;

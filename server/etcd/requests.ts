@@ -74,7 +74,7 @@ function boundOf(bytes: Uint8Array): Key {
  * Clamps a revision or a count to the range from 0 to `Number.MAX_SAFE_INTEGER`. No store reaches
  * larger ones.
  */
-export function countOf(integer: Int64): number {
+export function clampToSafeCount(integer: Int64): number {
   return Math.min(Math.max(0, Number(integer)), Number.MAX_SAFE_INTEGER);
 }
 
@@ -91,17 +91,17 @@ export function rangeOf(request: RangeRequest): EtcdRange {
     kind: "range",
     start,
     end,
-    revision: countOf(request.revision),
-    limit: countOf(request.limit),
+    revision: clampToSafeCount(request.revision),
+    limit: clampToSafeCount(request.limit),
     sortTarget,
     sortOrder,
     keysOnly: request.keysOnly,
     countOnly: request.countOnly,
     filter: !isFiltered ? null : {
-      modMin: countOf(minModRevision),
-      modMax: countOf(maxModRevision || Infinity),
-      createMin: countOf(minCreateRevision),
-      createMax: countOf(maxCreateRevision || Infinity),
+      modMin: clampToSafeCount(minModRevision),
+      modMax: clampToSafeCount(maxModRevision || Infinity),
+      createMin: clampToSafeCount(minCreateRevision),
+      createMax: clampToSafeCount(maxCreateRevision || Infinity),
     },
   };
 }

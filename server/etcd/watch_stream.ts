@@ -21,7 +21,7 @@ import {
 } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import { ETCD_ERRORS } from "./protocol/status.ts";
-import { countOf, keyRangeOf } from "./requests.ts";
+import { clampToSafeCount, keyRangeOf } from "./requests.ts";
 import type { EtcdStore } from "./store.ts";
 import { eventFormat, eventOf, fragmentsOf } from "./watcher.ts";
 import type { Timer } from "../host/host.ts";
@@ -48,7 +48,7 @@ const KINDS = ["put", "delete"] as const;
  * The `cancel_reason` of a watch that is denied, by failure code. The texts are etcd's errors as Go
  * prints them.
  */
-const DENIALS: Partial<Record<ApiError["code"], string>> = {
+const CANCEL_REASONS: Partial<Record<ApiError["code"], string>> = {
   unauthenticated: "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
   permission_denied: "rpc error: code = PermissionDenied desc = etcdserver: permission denied",
 };
@@ -205,7 +205,9 @@ class WatchStream {
       store.service.guard.check(this.#call.caller, needs) === null;
     const denial = isAllowed
       ? null
-      : await store.read(this.#call, { needs, serializable: true }, () => null).catch(denialOf);
+      : await store.read(this.#call, { needs, serializable: true }, () => null).catch(
+        cancelReasonOf,
+      );
     if (session.isEnded) throw this.#failure;
     const header = store.header();
     const cancelReason = denial ??
@@ -222,7 +224,7 @@ class WatchStream {
       return { header, watchId: NO_WATCH, created: true, canceled: true, cancelReason };
     }
     const { startRevision, filters } = request;
-    const next = startRevision === 0 ? header.revision + 1 : countOf(startRevision);
+    const next = startRevision === 0 ? header.revision + 1 : clampToSafeCount(startRevision);
     const isWanted = (kind: string) =>
       !filters.includes(kind === "put" ? FilterType.NOPUT : FilterType.NODELETE);
     while (request.watchId === 0 && session.watches.has(this.#idNext)) this.#idNext++;
@@ -235,7 +237,7 @@ class WatchStream {
       previous: request.prevKv ? "all" : "none",
       next,
       isCurrent: false,
-      startRevision: countOf(startRevision),
+      startRevision: clampToSafeCount(startRevision),
       mayFragment: request.fragment,
       reportsProgress: request.progressNotify,
       // Go's client resumes a watch of new events at the revision of this response, not after it.
@@ -288,7 +290,7 @@ class WatchStream {
     const store = this.#store;
     if (notice.kind === "compacted") return this.#resume(notice.watch);
     if (notice.kind === "denied") {
-      return [this.#cancel(notice.watch, { cancelReason: denialOf(notice.denial) })];
+      return [this.#cancel(notice.watch, { cancelReason: cancelReasonOf(notice.denial) })];
     }
     if (notice.kind !== "events") return [];
     const { watch, messages, revision } = notice;
@@ -350,8 +352,8 @@ function weightOf({ start, end }: Pick<Watch, "start" | "end">): number {
  * Returns the `cancel_reason` for a watch that is denied. It rethrows any other failure, which ends
  * the whole stream.
  */
-function denialOf(thrown: unknown): string {
-  const reason = thrown instanceof ApiError ? DENIALS[thrown.code] : undefined;
+function cancelReasonOf(thrown: unknown): string {
+  const reason = thrown instanceof ApiError ? CANCEL_REASONS[thrown.code] : undefined;
   if (reason === undefined) throw thrown;
   return reason;
 }

@@ -14,7 +14,9 @@ export function listenerHandler(
 ): HttpHandler {
   return (message) => {
     const response = app.fetch(new LazyRequest(message) as unknown as Request);
-    return response instanceof Promise ? response.then(partsOf) : partsOf(response);
+    return response instanceof Promise
+      ? response.then(toListenerResponse)
+      : toListenerResponse(response);
   };
 }
 
@@ -22,13 +24,13 @@ export function listenerHandler(
  * Returns the listener's `HttpRequest` behind a `Request`; undefined if the request came through
  * another server, such as `Deno.serve`.
  */
-export function messageOf(request: Request): HttpRequest | undefined {
+export function listenerRequestOf(request: Request): HttpRequest | undefined {
   return request instanceof LazyRequest ? request.message : undefined;
 }
 
 /** Returns path and query as the client sent them. */
 export function rawTargetOf(request: Request): RequestTarget {
-  return messageOf(request) ?? targetOf(request.url);
+  return listenerRequestOf(request) ?? targetOf(request.url);
 }
 
 /** Creates a response: a lazy one for the listener, and a standard one for any other server. */
@@ -46,7 +48,7 @@ export function newResponse(
  */
 type StandardBody = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array> | null;
 
-function partsOf(response: Response): HttpResponse {
+function toListenerResponse(response: Response): HttpResponse {
   if (response instanceof LazyResponse && response.isLazy) return response.parts;
   // The listener sets these two headers itself.
   const { "content-length": _, "transfer-encoding": __, ...headers } = Object.fromEntries(
@@ -166,7 +168,7 @@ class ResponseHeaders {
  * the class lacks is forwarded to the instance's `standard` object. That includes the runtime's
  * hidden members, which `new Request(request)` reads.
  */
-function imitate<Standard extends object>(
+function forwardMissingMembers<Standard extends object>(
   { prototype }: { readonly prototype: { readonly standard: Standard } },
   sample: Standard,
 ): void {
@@ -183,7 +185,7 @@ function imitate<Standard extends object>(
   Object.setPrototypeOf(prototype, inherited);
 }
 
-imitate(LazyRequest, new Request("http://localhost"));
-imitate(LazyResponse, new Response());
-imitate(RequestHeaders, new Headers());
-imitate(ResponseHeaders, new Headers());
+forwardMissingMembers(LazyRequest, new Request("http://localhost"));
+forwardMissingMembers(LazyResponse, new Response());
+forwardMissingMembers(RequestHeaders, new Headers());
+forwardMissingMembers(ResponseHeaders, new Headers());

@@ -10,17 +10,17 @@ import { apiErrorOf } from "../service/calls/error_response.ts";
 import { type Route, ROUTES } from "../operations/routes.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
-import { messageOf, newResponse } from "./adapter.ts";
+import { listenerRequestOf, newResponse } from "./adapter.ts";
 import { auditHandler, CLUSTER_HANDLERS } from "./cluster_handlers.ts";
 import type { ApiErrorHandler, RouteHandler } from "./context.ts";
 import { cors } from "./cors.ts";
 import { denoKvRoutes } from "./deno_kv_routes.ts";
-import { etcdRoutes, foreignPathsOf } from "./etcd_routes.ts";
-import { authenticate, both } from "./middleware.ts";
+import { etcdRoutes, gatewayProtocolHooks } from "./etcd_routes.ts";
+import { authenticate, combineMiddleware } from "./middleware.ts";
 import { getPath } from "./mounting.ts";
 import { operationRoutes } from "./operation_routes.ts";
 import { pageRoutes } from "./page_routes.ts";
-import { checkRoutes, replyProbe } from "./probes.ts";
+import { healthCheckRoutes, replyProbe } from "./probes.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 import { keyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
 import { withTimeoutHint } from "./timeout_hint.ts";
@@ -47,7 +47,7 @@ export interface AppOptions {
 }
 
 /** The operations that need a handler of their own, because their response is not just a JSON body. */
-const HANDLERS: Partial<Record<OperationName, RouteHandler>> = {
+const CUSTOM_HANDLERS: Partial<Record<OperationName, RouteHandler>> = {
   ...CLUSTER_HANDLERS,
   get: keyHandler,
   range: rangeHandler,
@@ -55,7 +55,8 @@ const HANDLERS: Partial<Record<OperationName, RouteHandler>> = {
   auditLog: auditHandler,
 };
 
-const AT_ROOT = `${FAILURES.route_not_found.meaning} Keys are at /v1/kv/KEY, and /reference ` +
+const ROOT_NOT_FOUND_MESSAGE =
+  `${FAILURES.route_not_found.meaning} Keys are at /v1/kv/KEY, and /reference ` +
   "lists all routes. A browser gets the dashboard here.";
 
 /** Creates the app of a key-value store. */
@@ -65,14 +66,16 @@ export function createApp(
 ): Hono {
   const { monitor } = services.service;
   const onError = errorHandler(onInternalError);
-  const handlerOf = ({ name }: Route) => HANDLERS[name] ?? operationHandler;
+  const handlerOf = ({ name }: Route) => CUSTOM_HANDLERS[name] ?? operationHandler;
   const app = new Hono({ getPath });
-  app.use(both(cors(origins), authenticate(services, etcd && foreignPathsOf(etcd))));
+  app.use(
+    combineMiddleware(cors(origins), authenticate(services, etcd && gatewayProtocolHooks(etcd))),
+  );
 
   for (const routes of Map.groupBy(ROUTES, ({ subject }) => subject).values()) {
     app.route("/", operationRoutes(routes, { handlerOf, monitor, onError }));
   }
-  app.route("/", checkRoutes());
+  app.route("/", healthCheckRoutes());
   if (denoKv !== undefined) app.route("/", denoKvRoutes(denoKv));
   if (etcd !== undefined) app.route("/", etcdRoutes(etcd));
   if (sockets !== undefined) app.route("/", webSocketRoutes(sockets, origins));
@@ -80,9 +83,10 @@ export function createApp(
 
   app.notFound((c: Context) =>
     // `OPTIONS *` asks about the server as a whole (RFC 9110, section 9.3.7).
-    c.req.method === "OPTIONS" && c.req.path === "*"
-      ? replyEmpty(c)
-      : replyFailure(c, new ApiError("route_not_found", c.req.path === "/" ? AT_ROOT : undefined))
+    c.req.method === "OPTIONS" && c.req.path === "*" ? replyEmpty(c) : replyFailure(
+      c,
+      new ApiError("route_not_found", c.req.path === "/" ? ROOT_NOT_FOUND_MESSAGE : undefined),
+    )
   );
   app.onError((error, c: Context) => onError(error, c));
   return app;
@@ -114,7 +118,7 @@ export function createProbeApp(
   const app = new Hono({ getPath });
   app.use(cors(origins));
   app.use((c, next) => {
-    const failure = messageOf(c.req.raw)?.failure;
+    const failure = listenerRequestOf(c.req.raw)?.failure;
     if (failure) throw failure;
     return next();
   });

@@ -3,16 +3,16 @@
 import { invariant } from "@raftkv/core";
 import type { OperationName } from "@raftkv/core/api";
 import type { RouteHandler } from "./context.ts";
-import { refuseCondition, requestFields } from "./request_fields.ts";
+import { refuseIgnoredCondition, requestFields } from "./request_fields.ts";
 import { snapshot } from "../operations/cluster.ts";
 import { reply, replyBytes } from "./response.ts";
-import { auditLog, TO_AUDIT } from "../operations/auth.ts";
+import { AUDIT_PERMISSION, auditLog } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
 import { type ClusterCall, execute } from "../service/calls/service_call.ts";
 import { type ServingNode, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { beginBackup } from "../operations/backup.ts";
 import { healthHandler, livezHandler, readyzHandler } from "./probes.ts";
-import { bodyInPieces, throwAsOverloaded } from "./large_response.ts";
+import { openChunkedBody, throwAsOverloaded } from "./large_response.ts";
 
 type ClusterHandler = RouteHandler<ServingNode, unknown>;
 
@@ -24,7 +24,7 @@ export const clusterOperationHandler: RouteHandler<ServingNode, ClusterCall> = a
   const { service, caller } = c.get("raftkv");
   const { schema } = route;
   invariant("parseCall" in schema, "a route without a call has a handler of its own");
-  if (route.method !== "get") refuseCondition(c, schema);
+  if (route.method !== "get") refuseIgnoredCondition(c, schema);
   const call = schema.parseCall(await requestFields(c, route), c.get("raftkv"));
   const { result, served } = await execute(service, call, caller);
   invariant(typeof result.json === "string", "a response about the cluster is small");
@@ -44,10 +44,10 @@ const metricsHandler: ClusterHandler = async (c, route) => {
 export const auditHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const fields = auditLog.parse(await requestFields(c, route));
-  await execute(service, readCall(fields, TO_AUDIT, () => null), caller);
-  const check = () => service.guard.check(caller, [TO_AUDIT]);
-  const pieces = service.auditLog?.read() ?? [].values();
-  const body = await bodyInPieces(c, pieces, { check }).catch(throwAsOverloaded);
+  await execute(service, readCall(fields, AUDIT_PERMISSION, () => null), caller);
+  const check = () => service.guard.check(caller, [AUDIT_PERMISSION]);
+  const chunks = service.auditLog?.read() ?? [].values();
+  const body = await openChunkedBody(c, chunks, { check }).catch(throwAsOverloaded);
   return replyBytes(c, body, { type: "application/x-ndjson" });
 };
 
@@ -58,11 +58,11 @@ const backupHandler: ClusterHandler = async (c, route) => {
     await requestFields(c, route),
   );
   const options = { timeoutMs, consistency };
-  const { header, pieces, check } = await beginBackup({ service, admin }, caller, options);
+  const { header, chunks, check } = await beginBackup({ service, admin }, caller, options);
   const { revision, point } = header;
   const name = `raftkv-${service.clusterId}-${point.last.index}.backup`;
   const pin = service.pinView();
-  const body = await bodyInPieces(c, pieces, { pin, check }).catch(throwAsOverloaded);
+  const body = await openChunkedBody(c, chunks, { pin, check }).catch(throwAsOverloaded);
   return replyBytes(c, body, {
     revision,
     headers: { "content-disposition": `attachment; filename="${name}"` },

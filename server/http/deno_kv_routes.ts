@@ -12,37 +12,42 @@ import type { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseNode } from "../kv_connect/call.ts";
 import type { Databases } from "../kv_connect/databases.ts";
 import { metadataOf } from "../kv_connect/metadata.ts";
-import { type LargeRead, snapshotRead, type WantedRange } from "../kv_connect/snapshot_read.ts";
+import { type LargeRead, type RequestedRange, snapshotRead } from "../kv_connect/snapshot_read.ts";
 import { openWatch } from "../kv_connect/watches.ts";
 import {
   parseMessage,
-  READ_MS,
+  READ_TIMEOUT_MS_DEFAULT,
   translateRead,
   translateWrite,
-  WRITE_MS,
+  WRITE_TIMEOUT_MS_DEFAULT,
 } from "../kv_connect/requests.ts";
 import { runSteps } from "../steps.ts";
 import { bearerIn } from "../auth/tokens.ts";
-import { messageOf } from "./adapter.ts";
+import { listenerRequestOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
 import { hostOf } from "./cors.ts";
-import { allow, measured, withBody } from "./middleware.ts";
-import { patternOf } from "./operation_routes.ts";
+import { allowOnlyMethods, withBody, withMetrics } from "./middleware.ts";
+import { honoPatternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { acceptsType, replyBytes, replyFailure } from "./response.ts";
-import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
+import {
+  openChunkedBody,
+  replyHoldingWindow,
+  throwAsOverloaded,
+  windowRequestForBody,
+} from "./large_response.ts";
 import { WINDOW_BYTES } from "../flow/mod.ts";
 
 /** Creates the Hono sub-app with the KV Connect routes of the Deno KV databases. */
 export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
   const { node, writes } = databases;
   const app = new Hono<ApiEnv>();
-  const callOf = callReader(databases);
+  const callOf = databaseCallParser(databases);
   const onError: ApiErrorHandler = (thrown, c) => replyError(c, thrown, node);
   const measure = (path: string, handler: ApiHandler) =>
-    measured(node.service.monitor.route("POST", path), { handle: withBody(handler), onError });
+    withMetrics(node.service.monitor.route("POST", path), { handle: withBody(handler), onError });
   const post = (path: string, handler: ApiHandler) =>
-    app.post(patternOf(path), measure(path, handler)).all(allow("POST"));
+    app.post(honoPatternOf(path), measure(path, handler)).all(allowOnlyMethods("POST"));
 
   const open: ApiHandler = async (c) => await exchangeMetadata(c, callOf(c));
   post(OPERATIONS.kvConnect.path, open);
@@ -81,7 +86,7 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
  * Returns a function that builds the `DatabaseCall` of a request: it reads the database and the
  * timeout, and checks the protocol's headers.
  */
-function callReader({ node, databaseOf }: Databases): (c: ApiContext) => DatabaseCall {
+function databaseCallParser({ node, databaseOf }: Databases): (c: ApiContext) => DatabaseCall {
   return (c) => {
     const { path, query, caller } = c.get("raftkv");
     const database = databaseOf(path.split("/")[2] ?? "default");
@@ -93,16 +98,16 @@ function callReader({ node, databaseOf }: Databases): (c: ApiContext) => Databas
     if (id !== undefined && id !== database.id) {
       throw invalid("This is not the database that the client has opened: open it again");
     }
-    let timeoutMs = isWrite(c) ? WRITE_MS : READ_MS;
+    let timeoutMs = isWrite(c) ? WRITE_TIMEOUT_MS_DEFAULT : READ_TIMEOUT_MS_DEFAULT;
     parseQuery(
       query,
       PARAMETERS,
-      (_, value) => timeoutMs = fieldOf("timeout", duration.safeParse(value)),
+      (_, value) => timeoutMs = parsedOrThrow("timeout", duration.safeParse(value)),
     );
     // Deno's `fetch` sends the same `User-Agent` as `Deno.openKv`, but also sends `Accept-Language`.
     const isDenoClient = c.req.header("user-agent")?.startsWith("Deno/") === true &&
       c.req.header("accept-language") === undefined;
-    const connection = messageOf(c.req.raw)?.source;
+    const connection = listenerRequestOf(c.req.raw)?.source;
     return { node, database, caller, connection, timeoutMs, isDenoClient };
   };
 }
@@ -134,20 +139,22 @@ async function readRanges(c: ApiContext, call: DatabaseCall): Promise<Response> 
   );
   const read = await snapshotRead(call, wanted);
   if (read instanceof Uint8Array) return replyBytes(c, read, PROTOBUF);
-  const window = call.node.service.budget.responses.maybeAcquire(wholeRequest(c, read.sizeBytes));
-  if (window === null) return replyInPieces(c, read, wanted);
-  return replyWhole(c, window, async () => replyBytes(c, await read.whole(), PROTOBUF));
+  const window = call.node.service.budget.responses.maybeAcquire(
+    windowRequestForBody(c, read.sizeBytes),
+  );
+  if (window === null) return replyInChunks(c, read, wanted);
+  return replyHoldingWindow(c, window, async () => replyBytes(c, await read.whole(), PROTOBUF));
 }
 
-async function replyInPieces(
+async function replyInChunks(
   c: ApiContext,
   read: LargeRead,
-  wanted: readonly WantedRange[],
+  wanted: readonly RequestedRange[],
 ): Promise<Response> {
   const { service, caller } = c.get("raftkv");
   // This wait ignores the request's timeout: KV Connect defines none, and a client retries a
   // refused read.
-  const body = await bodyInPieces(c, await read.pieces(), {
+  const body = await openChunkedBody(c, await read.chunks(), {
     sizeBytes: WINDOW_BYTES + read.valueBytesMax,
     pin: service.pinView(),
     check: () => service.guard.check(caller, wanted),
@@ -165,8 +172,10 @@ async function atomicWrite(
     call.node.service.host,
   );
   const key = c.req.header("idempotency-key");
-  const once = key === undefined ? key : fieldOf("Idempotency-Key", idempotencyKey.safeParse(key));
-  const send = messageOf(c.req.raw)?.sendHead;
+  const once = key === undefined
+    ? key
+    : parsedOrThrow("Idempotency-Key", idempotencyKey.safeParse(key));
+  const send = listenerRequestOf(c.req.raw)?.sendHead;
   let isHeadSent = false;
   const sendHead = send === undefined || once !== undefined || isRepeatable(write)
     ? undefined
@@ -202,14 +211,14 @@ function replyError(c: ApiContext, thrown: unknown, node: DatabaseNode): Respons
       status: 409,
       headers,
     })
-    : replyBytes(c, message, { status: STATUSES[status] ?? 400, headers });
+    : replyBytes(c, message, { status: KV_CONNECT_STATUSES[status] ?? 400, headers });
 }
 
 function isWrite(c: ApiContext): boolean {
   return c.req.path.endsWith("/atomic_write");
 }
 
-function fieldOf<Value>(name: string, parsed: z.ZodSafeParseResult<Value>): Value {
+function parsedOrThrow<Value>(name: string, parsed: z.ZodSafeParseResult<Value>): Value {
   if (parsed.success) return parsed.data;
   throw invalid(`The ${name} ${parsed.error.issues[0]?.message}`);
 }
@@ -221,6 +230,11 @@ function invalid(reason: string): ApiError {
 /**
  * Maps the HTTP status of a failure to the status that KV Connect clients get. Any other becomes 400.
  */
-const STATUSES: Readonly<Record<number, number>> = { 401: 401, 403: 403, 429: 503, 503: 503 };
+const KV_CONNECT_STATUSES: Readonly<Record<number, number>> = {
+  401: 401,
+  403: 403,
+  429: 503,
+  503: 503,
+};
 const PROTOBUF = { type: "application/x-protobuf" };
 const PARAMETERS = { has: (name: string) => name === "timeout", names: () => ["timeout"] };

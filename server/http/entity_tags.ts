@@ -11,7 +11,7 @@ export function failsIfMatch(c: ApiContext, etag: string): boolean {
 }
 
 /** Whether `If-None-Match` says that the client has the content with this entity tag. */
-export function isUnchanged(c: ApiContext, etag: string): boolean {
+export function matchesIfNoneMatch(c: ApiContext, etag: string): boolean {
   const condition = c.req.header("if-none-match");
   if (condition === undefined) return false;
   return matches(condition, [etag, etag.startsWith("W/") ? etag.slice(2) : `W/${etag}`]);

@@ -11,22 +11,22 @@ import {
 } from "../etcd/protocol/dispatcher.ts";
 import { jsonPieces, parseJson, splitJson } from "../etcd/protocol/json.ts";
 import {
+  CHUNK_BYTES,
   type Message,
   type MessageType,
-  PIECE_BYTES,
   sizeOf,
   typeOf,
 } from "../etcd/protocol/message_type.ts";
 import { ETCD_VERSION, type Method, type MethodName, METHODS } from "../etcd/protocol/methods.ts";
 import { ETCD_ERRORS, type GrpcError, grpcErrorOf, httpStatusOf } from "../etcd/protocol/status.ts";
 import { textOfBody } from "../json/request_body.ts";
-import { messageOf } from "./adapter.ts";
+import { listenerRequestOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";
-import { allow, type ForeignPaths, measured, withBody } from "./middleware.ts";
-import { bodyInPieces, wholeRequest } from "./large_response.ts";
+import { allowOnlyMethods, type OtherProtocolHooks, withBody, withMetrics } from "./middleware.ts";
+import { openChunkedBody, windowRequestForBody } from "./large_response.ts";
 import { reply, replyBytes, replyFailure } from "./response.ts";
 import { piecesOfText } from "../flow/mod.ts";
-import { windowOf } from "../etcd/protocol/response_window.ts";
+import { windowRequestOf } from "../etcd/protocol/response_window.ts";
 import { beginChunk } from "../listener/http1/response.ts";
 
 /**
@@ -37,12 +37,12 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   const { monitor } = dispatcher.service;
   const routes = new Map<string, ApiHandler>();
-  const onError: ApiErrorHandler = (thrown, c) => fail(c, dispatcher, thrown);
+  const onError: ApiErrorHandler = (thrown, c) => replyEtcdError(c, dispatcher, thrown);
   for (const [name, { gatewayPaths }] of Object.entries(METHODS)) {
     for (const path of gatewayPaths) {
       const route = monitor.route("POST", `/v3${gatewayPaths[0]}`);
       const handle = withBody((c: ApiContext) => serve(c, dispatcher, name as MethodName));
-      routes.set(path, measured(route, { handle, onError }));
+      routes.set(path, withMetrics(route, { handle, onError }));
     }
   }
   // One wildcard route per version prefix replaces eighty separate routes, which the router would
@@ -51,11 +51,11 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
     app.post(`${version}/*`, async (c) => {
       const request = c.get("raftkv");
       const route = routes.get(request.path.slice(version.length));
-      if (route === undefined) return fail(c, dispatcher, unimplemented(request.path));
+      if (route === undefined) return replyEtcdError(c, dispatcher, unimplemented(request.path));
       return await route(c);
-    }).all(allow("POST"));
+    }).all(allowOnlyMethods("POST"));
   }
-  app.get("/version", (c) => reply(c, VERSIONS)).all(allow("GET"));
+  app.get("/version", (c) => reply(c, VERSION_JSON)).all(allowOnlyMethods("GET"));
   return app;
 }
 
@@ -63,18 +63,18 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
  * Returns the hooks with which the authentication middleware handles the gateway's paths, where
  * tokens and errors have etcd's format.
  */
-export function foreignPathsOf(dispatcher: Dispatcher): ForeignPaths {
+export function gatewayProtocolHooks(dispatcher: Dispatcher): OtherProtocolHooks {
   return {
     callerAt: (path, request, client) =>
-      isAtGateway(path) ? dispatcher.callerOf(metadataOf(request), client) : null,
+      isGatewayPath(path) ? dispatcher.callerOf(metadataOf(request), client) : null,
     refuse: (c, failure) =>
-      isAtGateway(c.get("raftkv").path) && failure.code === "body_too_large"
-        ? fail(c, dispatcher, failure)
+      isGatewayPath(c.get("raftkv").path) && failure.code === "body_too_large"
+        ? replyEtcdError(c, dispatcher, failure)
         : replyFailure(c, failure),
   };
 }
 
-function isAtGateway(path: string): boolean {
+function isGatewayPath(path: string): boolean {
   return path.startsWith("/v3") && GATEWAY_PREFIXES.some((each) => path.startsWith(`${each}/`));
 }
 
@@ -88,13 +88,13 @@ export function startingEtcdRoutes(): Hono {
 }
 
 const GATEWAY_PREFIXES = ["/v3", "/v3beta", "/v3alpha"];
-const VERSIONS = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.5.0" });
+const VERSION_JSON = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.5.0" });
 /**
  * A permission check that always passes. Like etcd, the node checks permissions when it reads the
  * data, and not again while it sends the response.
  */
-const ALREADY_CHECKED = () => null;
-const LATE_MESSAGE_MS = 5_000;
+const NO_PERMISSION_RECHECK = () => null;
+const WATCH_DISCONNECT_AFTER_MS = 5_000;
 const JSON_TYPE = { type: "application/json" };
 
 function metadataOf({ headers }: Request): Metadata {
@@ -110,7 +110,7 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   const method: Method = METHODS[name];
   const implementation = dispatcher.implementationOf(name);
   const text = textOfBody(body);
-  const client = messageOf(c.req.raw) ?? {};
+  const client = listenerRequestOf(c.req.raw) ?? {};
   const call = dispatcher.open(name, { caller, client }, metadataOf(c.req.raw));
   let isStreaming = false;
   try {
@@ -123,14 +123,14 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
     using _ = whenClientLeaves(c, () => isStreaming || call.end(ETCD_ERRORS.canceled), method);
     const result = implementation(request, call);
     if (method.kind === "waiting") {
-      return replyMessage(c, await unlessEnded(call, result), { method, call });
+      return replyMessage(c, await raceWithCallEnd(call, result), { method, call });
     }
     const responses = result[Symbol.asyncIterator]();
     call.whenEnded(() => void responses.return?.().catch(() => {}));
-    const first = await unlessEnded(call, responses.next());
+    const first = await raceWithCallEnd(call, responses.next());
     isStreaming = true;
     const errorOf = (thrown: unknown) => dispatcher.errorOf(thrown, caller);
-    const lines = linesOf(c, { method, first, responses, call, errorOf });
+    const lines = jsonLineStream(c, { method, first, responses, call, errorOf });
     return replyBytes(c, lines, { ...JSON_TYPE, isEndless: true });
   } finally {
     if (!isStreaming) call.end(ETCD_ERRORS.canceled);
@@ -143,7 +143,7 @@ async function requestOf(
   dispatcher: Dispatcher,
 ): Promise<Message> {
   const request = await parseJson(typeOf(name), text, dispatcher.service.host.scheduler);
-  if (text.length > PIECE_BYTES) {
+  if (text.length > CHUNK_BYTES) {
     dispatcher.checkSize(sizeOf(typeOf(name), request, { sizeBytesMax: Infinity }));
   }
   return request;
@@ -183,7 +183,7 @@ async function* requestsOf(
  */
 function whenClientLeaves(c: ApiContext, onLeft: () => void, { kind }: Method): Disposable | null {
   const { raw } = c.req;
-  const watchClient = messageOf(raw)?.watchClient;
+  const watchClient = listenerRequestOf(raw)?.watchClient;
   const listen = () => raw.signal.aborted ? onLeft() : raw.signal.addEventListener("abort", onLeft);
   if (watchClient !== undefined) {
     watchClient(onLeft);
@@ -193,12 +193,12 @@ function whenClientLeaves(c: ApiContext, onLeft: () => void, { kind }: Method): 
     listen();
     return null;
   }
-  const timer = c.get("raftkv").service.host.clock.setTimer(LATE_MESSAGE_MS, listen);
+  const timer = c.get("raftkv").service.host.clock.setTimer(WATCH_DISCONNECT_AFTER_MS, listen);
   return { [Symbol.dispose]: () => timer.cancel() };
 }
 
 /** Waits for a promise. If the call ends first, it rejects with the reason for that end. */
-function unlessEnded<Value>({ signal }: OpenCall, promise: Promise<Value>): Promise<Value> {
+function raceWithCallEnd<Value>({ signal }: OpenCall, promise: Promise<Value>): Promise<Value> {
   return new Promise((resolve, reject) => {
     const onAbort = () => reject(signal.reason);
     if (signal.aborted) onAbort();
@@ -213,18 +213,18 @@ async function replyMessage(
   { method, call }: { readonly method: Method; readonly call: OpenCall },
 ): Promise<Response> {
   const type = typeOf(method.response);
-  if (sizeOf(type, response) <= PIECE_BYTES) {
+  if (sizeOf(type, response) <= CHUNK_BYTES) {
     return reply(c, [...jsonPieces(type, response)].join(""));
   }
-  const body = await bodyInPieces(c, piecesOfText(jsonPieces(type, response)), {
-    ...windowOf(type, response, { service: c.get("raftkv").service, call }),
-    check: ALREADY_CHECKED,
+  const body = await openChunkedBody(c, piecesOfText(jsonPieces(type, response)), {
+    ...windowRequestOf(type, response, { service: c.get("raftkv").service, call }),
+    check: NO_PERMISSION_RECHECK,
   });
   return replyBytes(c, body, JSON_TYPE);
 }
 
 /** A streaming call whose first response message is available. */
-interface BegunStream {
+interface StartedResponseStream {
   readonly first: IteratorResult<Message>;
   readonly responses: AsyncIterator<Message>;
   readonly call: OpenCall;
@@ -236,35 +236,35 @@ interface BegunStream {
  * Streams each response message as one line of JSON in a single HTTP chunk, because some clients
  * parse each chunk separately.
  */
-function linesOf(
+function jsonLineStream(
   c: ApiContext,
-  { method, first, responses, call, errorOf }: BegunStream,
+  { method, first, responses, call, errorOf }: StartedResponseStream,
 ): ReadableStream<Uint8Array> {
   const type = typeOf(method.response);
   let ready: IteratorResult<Message> | null = first;
   /** The remaining bytes of the line that is being sent. */
-  let pieces: AsyncIterator<Uint8Array, undefined> | null = null;
+  let chunks: AsyncIterator<Uint8Array, undefined> | null = null;
   let isCanceled = false;
-  const nextPiece = async (): Promise<Uint8Array | null> => {
-    const piece = (await pieces?.next())?.value;
-    if (piece !== undefined) return piece;
-    pieces = null;
-    const { done, value } = ready ?? await unlessEnded(call, responses.next());
+  const nextChunk = async (): Promise<Uint8Array | null> => {
+    const chunk = (await chunks?.next())?.value;
+    if (chunk !== undefined) return chunk;
+    chunks = null;
+    const { done, value } = ready ?? await raceWithCallEnd(call, responses.next());
     ready = null;
     if (done) return null;
-    pieces = linePieces(c, { type, message: value });
-    return nextPiece();
+    chunks = lineChunks(c, { type, message: value });
+    return nextChunk();
   };
   return new ReadableStream({
     pull: async (controller) => {
       let isLast = false;
-      const piece = await nextPiece().catch((thrown) => {
+      const chunk = await nextChunk().catch((thrown) => {
         isLast = true;
         return errorLineOf(errorOf(thrown));
       });
       if (isCanceled) return;
-      if (piece !== null) controller.enqueue(piece);
-      if (piece !== null && !isLast) return;
+      if (chunk !== null) controller.enqueue(chunk);
+      if (chunk !== null && !isLast) return;
       controller.close();
       call.end(ETCD_ERRORS.canceled);
     },
@@ -279,31 +279,31 @@ function linesOf(
  * Yields the bytes of one JSON line. A long line is encoded twice, first only to measure it, since
  * an HTTP chunk begins with its size.
  */
-async function* linePieces(
+async function* lineChunks(
   c: ApiContext,
   { type, message }: { readonly type: MessageType; readonly message: Message },
 ): AsyncGenerator<Uint8Array, undefined> {
   const { host: { scheduler }, budget } = c.get("raftkv").service;
   async function* encode(): AsyncGenerator<Uint8Array> {
-    for (const piece of piecesOfText(['{"result":'], jsonPieces(type, message), ["}\n"])) {
+    for (const chunk of piecesOfText(['{"result":'], jsonPieces(type, message), ["}\n"])) {
       if (scheduler.isSpent) await scheduler.pause("prompt");
-      if (typeof piece !== "number") yield piece;
+      if (typeof chunk !== "number") yield chunk;
     }
   }
-  if (sizeOf(type, message) <= PIECE_BYTES) {
+  if (sizeOf(type, message) <= CHUNK_BYTES) {
     if (scheduler.isSpent) await scheduler.pause("prompt");
     yield Buffer.from(`{"result":${[...jsonPieces(type, message)].join("")}}\n`);
     return;
   }
   let sizeBytes = 0;
   for await (const { length } of encode()) sizeBytes += length;
-  if (messageOf(c.req.raw) !== undefined) {
+  if (listenerRequestOf(c.req.raw) !== undefined) {
     yield beginChunk(sizeBytes);
     yield* encode();
     return;
   }
   // Another server would send each part as a separate HTTP chunk, so the line is joined in memory.
-  const window = await budget.responses.acquire(wholeRequest(c, sizeBytes));
+  const window = await budget.responses.acquire(windowRequestForBody(c, sizeBytes));
   yield await Array.fromAsync(encode()).then(Buffer.concat).finally(window.release);
 }
 
@@ -316,7 +316,7 @@ function errorLineOf({ code, message }: GrpcError): Uint8Array {
   return Buffer.from(`${JSON.stringify({ error })}\n`);
 }
 
-function fail(c: ClusterContext, dispatcher: Dispatcher, thrown: unknown): Response {
+function replyEtcdError(c: ClusterContext, dispatcher: Dispatcher, thrown: unknown): Response {
   const error = thrown instanceof ApiError && thrown.code === "body_too_large"
     ? ETCD_ERRORS.bodyTooLarge
     : dispatcher.errorOf(thrown, c.get("raftkv").caller);

@@ -8,7 +8,7 @@ import {
   StreamedResponse,
   type WindowRequest,
 } from "../flow/mod.ts";
-import { messageOf } from "./adapter.ts";
+import { listenerRequestOf } from "./adapter.ts";
 import type { ClusterContext } from "./context.ts";
 
 /**
@@ -25,13 +25,13 @@ export interface BodyOptions extends Partial<Omit<WindowRequest, "connection" | 
  *
  * @throws {ApiError} `timeout` if no window becomes free, or the failure of the check
  */
-export async function bodyInPieces(
+export async function openChunkedBody(
   c: ClusterContext,
-  pieces: Pieces,
+  chunks: Pieces,
   { check, ...request }: BodyOptions,
 ): Promise<ReadableStream<Uint8Array>> {
-  const streamed = new StreamedResponse(pieces, { service: c.get("raftkv").service, check });
-  const connection = messageOf(c.req.raw)?.connection;
+  const streamed = new StreamedResponse(chunks, { service: c.get("raftkv").service, check });
+  const connection = listenerRequestOf(c.req.raw)?.connection;
   return ReadableStream.from(await streamed.open({ ...request, connection }));
 }
 
@@ -48,23 +48,27 @@ export function throwAsOverloaded(thrown: unknown): never {
  * Returns the memory reservation for a response that is sent whole: twice the size of the body, to
  * cover the body and the values that it is built from.
  */
-export function wholeRequest(c: ClusterContext, bodyBytes: number): WindowRequest {
+export function windowRequestForBody(c: ClusterContext, bodyBytes: number): WindowRequest {
   // Eviction cannot take back a body that its connection already holds. The listener disconnects
   // the connections that hold too much memory.
   const onEvicted = () => {};
-  return { sizeBytes: 2 * bodyBytes, connection: messageOf(c.req.raw)?.connection, onEvicted };
+  return {
+    sizeBytes: 2 * bodyBytes,
+    connection: listenerRequestOf(c.req.raw)?.connection,
+    onEvicted,
+  };
 }
 
 /**
  * Creates a response, and keeps its memory window reserved until it has been sent. Only the node's own
  * listener reports that; under another server, the window is released once the response is created.
  */
-export async function replyWhole(
+export async function replyHoldingWindow(
   c: ClusterContext,
   window: ResponseWindow,
   respond: () => Response | Promise<Response>,
 ): Promise<Response> {
-  const whenSent = messageOf(c.req.raw)?.whenSent;
+  const whenSent = listenerRequestOf(c.req.raw)?.whenSent;
   whenSent?.(window.release);
   try {
     return await respond();

@@ -6,15 +6,15 @@ import { ApiError, OPERATIONS } from "@raftkv/core/api";
 import type { MachineGuard } from "../auth/machine_guard.ts";
 import { CLUSTER_ROUTES } from "../operations/routes.ts";
 import type { Services, ServingNode } from "../service/services.ts";
-import { messageOf } from "./adapter.ts";
+import { listenerRequestOf } from "./adapter.ts";
 import { type AppOptions, errorHandler } from "./app.ts";
 import { CLUSTER_HANDLERS, clusterOperationHandler } from "./cluster_handlers.ts";
 import type { ApiEnv } from "./context.ts";
 import { cors } from "./cors.ts";
-import { authenticate, both } from "./middleware.ts";
+import { authenticate, combineMiddleware } from "./middleware.ts";
 import { getPath } from "./mounting.ts";
 import { operationRoutes } from "./operation_routes.ts";
-import { checkRoutes } from "./probes.ts";
+import { healthCheckRoutes } from "./probes.ts";
 import { replyFailure } from "./response.ts";
 import type { Origins } from "../config/origins.ts";
 
@@ -26,12 +26,12 @@ export function createMachineApp(
   const { guard, monitor } = services.service;
   const onError = errorHandler(onInternalError);
   const app = new Hono({ getPath });
-  app.use(both(cors(origins), authenticate(services)));
+  app.use(combineMiddleware(cors(origins), authenticate(services)));
   app.use(async (c: Context<ApiEnv<ServingNode>>, next) => {
     const { caller, path } = c.get("raftkv");
     // The token of nodes without a secret is accepted only on the members route, and only on the
     // node's own listener: another server that mounts the app may be reachable from anywhere.
-    const isAsPeer = path === OPERATIONS.members.path && messageOf(c.req.raw) !== undefined;
+    const isAsPeer = path === OPERATIONS.members.path && listenerRequestOf(c.req.raw) !== undefined;
     if (guard.isVisitor(caller) && !isAsPeer) return replyFailure(c, guard.refusal);
     await next();
   });
@@ -41,10 +41,13 @@ export function createMachineApp(
     onError,
   });
   app.route("/", routes);
-  app.route("/", checkRoutes());
-  app.notFound((c: Context) => replyFailure(c, new ApiError("route_not_found", NO_STORE)));
+  app.route("/", healthCheckRoutes());
+  app.notFound((c: Context) =>
+    replyFailure(c, new ApiError("route_not_found", NO_SUCH_ROUTE_MESSAGE))
+  );
   app.onError((error, c: Context) => onError(error, c));
   return app;
 }
 
-const NO_STORE = "The node replicates the state machine of a program, and has no such route.";
+const NO_SUCH_ROUTE_MESSAGE =
+  "The node replicates the state machine of a program, and has no such route.";

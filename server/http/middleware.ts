@@ -18,16 +18,16 @@ import {
   UNRESERVED_BYTES,
 } from "../flow/mod.ts";
 import type { Services, ServingNode } from "../service/services.ts";
-import { messageOf, rawTargetOf } from "./adapter.ts";
+import { listenerRequestOf, rawTargetOf } from "./adapter.ts";
 import type { ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";
-import { baseOf } from "./mounting.ts";
+import { mountPathOf } from "./mounting.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 
 /** Middleware that responds by setting `c.res`. */
 type InnerMiddleware = (c: Context<ApiEnv<ServingNode>>, next: Next) => Promise<void>;
 
 /** Joins two middleware as Hono's `every` does, but without a promise for each. */
-export function both(
+export function combineMiddleware(
   outer: MiddlewareHandler,
   inner: InnerMiddleware,
 ): MiddlewareHandler<ApiEnv<ServingNode>> {
@@ -38,7 +38,7 @@ export function both(
  * Hooks for the paths of another protocol, such as etcd's gateway, which identify callers and
  * report errors differently from the native API.
  */
-export interface ForeignPaths {
+export interface OtherProtocolHooks {
   /** Returns the caller of a request to one of these paths; null for any other path. */
   readonly callerAt: (path: string, request: Request, client: Client) => Caller | null;
   /**
@@ -48,7 +48,7 @@ export interface ForeignPaths {
   readonly refuse: (c: ClusterContext, failure: ApiError) => Response;
 }
 
-const NO_FOREIGN_PATHS: ForeignPaths = { callerAt: () => null, refuse: replyFailure };
+const NATIVE_PROTOCOL_ONLY: OtherProtocolHooks = { callerAt: () => null, refuse: replyFailure };
 
 /**
  * Identifies the caller by its bearer token or certificate, counts the request, and refuses it if
@@ -57,13 +57,13 @@ const NO_FOREIGN_PATHS: ForeignPaths = { callerAt: () => null, refuse: replyFail
  */
 export function authenticate(
   { service, admin, reports }: Services<ServingNode>,
-  { callerAt, refuse }: ForeignPaths = NO_FOREIGN_PATHS,
+  { callerAt, refuse }: OtherProtocolHooks = NATIVE_PROTOCOL_ONLY,
 ): InnerMiddleware {
   return (c, next) => {
     const { raw } = c.req;
-    const message = messageOf(raw);
+    const message = listenerRequestOf(raw);
     const target = rawTargetOf(raw);
-    const base = baseOf(c, target.path);
+    const base = mountPathOf(c, target.path);
     const path = target.path.slice(base.length);
     const { query } = target;
     const client = message ?? { headers: raw.headers, address: c.env?.remoteAddr?.hostname ?? "" };
@@ -71,7 +71,7 @@ export function authenticate(
     service.monitor.clients.onRequest(caller, message?.source);
     c.set("raftkv", { service, admin, reports, caller, base, path, query, body: NO_BYTES });
     const failure = (message === undefined ? targetFailure(path) : message.failure) ??
-      storeFailure(service, (message ?? raw).headers.get("accept") ?? "");
+      wrongStoreFailure(service, (message ?? raw).headers.get("accept") ?? "");
     if (failure === null) return next();
     c.res = refuse(c, failure);
     return Promise.resolve();
@@ -82,7 +82,7 @@ export function authenticate(
  * Returns a failure if the `Accept` header names another store than this node's, and else null. The
  * code is `no_leader`, since this node cannot reach that store's leader.
  */
-function storeFailure({ clusterId, storeId }: ServingNode, accept: string): ApiError | null {
+function wrongStoreFailure({ clusterId, storeId }: ServingNode, accept: string): ApiError | null {
   if (!isOtherStore({ clusterId, storeId }, decodeAcceptedStore(accept))) return null;
   return new ApiError(
     "no_leader",
@@ -113,7 +113,7 @@ export function callerOf(
  * Wraps a handler so that the requests of its route are counted, timed, logged and traced. A
  * wrapper costs less than another middleware.
  */
-export function measured<Service extends ServingNode>(
+export function withMetrics<Service extends ServingNode>(
   route: RouteMonitor,
   { handle, onError }: {
     readonly handle: ApiHandler<Service>;
@@ -146,8 +146,8 @@ export function withBody<Service extends ServingNode>(
 ): ApiHandler<Service> {
   return (c) => {
     const request = c.get("raftkv");
-    const { body, decoding } = messageOf(c.req.raw) ?? {};
-    if (body === undefined) return receiveStream(c, () => handler(c));
+    const { body, decoding } = listenerRequestOf(c.req.raw) ?? {};
+    if (body === undefined) return readBodyThenHandle(c, () => handler(c));
     request.body = body;
     if (body.length <= SMALL_REQUEST_BYTES && decoding?.free !== 0) return handler(c);
     return handleInOrder(c, () => handler(c));
@@ -165,7 +165,7 @@ async function handleInOrder(
   const request = c.get("raftkv");
   const { service, caller, body } = request;
   const parsed = Promise.withResolvers<unknown>();
-  const ticket = messageOf(c.req.raw)?.decoding?.reserve();
+  const ticket = listenerRequestOf(c.req.raw)?.decoding?.reserve();
   void Promise.allSettled([parsed.promise]).then(ticket?.end);
   const isLarge = body.length > SMALL_REQUEST_BYTES;
   try {
@@ -187,7 +187,7 @@ async function handleInOrder(
  * checked as soon as the body turns out to be large. A still larger body waits for a reservation before
  * it takes memory from the budget, so that a burst does not fill the budget with incomplete bodies.
  */
-async function receiveStream(
+async function readBodyThenHandle(
   c: ClusterContext,
   handle: () => Promise<Response>,
 ): Promise<Response> {
@@ -250,7 +250,7 @@ async function* chunksOf(c: ClusterContext): AsyncGenerator<Uint8Array> {
  * Returns the fallback handler of a path that supports `methods`. It lists them in the `Allow`
  * header: with a 204 for OPTIONS, and with a 405 for any other method.
  */
-export function allow(...methods: readonly string[]): Handler<ApiEnv<ServingNode>> {
+export function allowOnlyMethods(...methods: readonly string[]): Handler<ApiEnv<ServingNode>> {
   const all = [...methods, "OPTIONS", ...(methods.includes("GET") ? ["HEAD"] : [])];
   const headers = { allow: all.sort().join(", ") };
   return (c) =>

@@ -59,7 +59,7 @@ export function getPath(request: Request, options?: { readonly env?: unknown }):
  * Returns the prefix of `path` under which the app is mounted. Only middleware with the route `/*`
  * may call it.
  */
-export function baseOf(c: ClusterContext, path: string): string {
+export function mountPathOf(c: ClusterContext, path: string): string {
   return c.env?.raftkvBase ?? path.split("/", splitRoutingPath(routeOf(c.req)).length).join("/");
 }
 

@@ -5,7 +5,7 @@ import type { Monitor } from "../monitor/monitor.ts";
 import type { Route } from "../operations/routes.ts";
 import type { ServingNode } from "../service/services.ts";
 import type { ApiEnv, ApiErrorHandler, RouteHandler } from "./context.ts";
-import { allow, measured, withBody } from "./middleware.ts";
+import { allowOnlyMethods, withBody, withMetrics } from "./middleware.ts";
 
 /** How `operationRoutes` finds the handler of each route, records metrics and responds to errors. */
 export interface RoutesOptions<Service, Call> {
@@ -26,19 +26,19 @@ export function operationRoutes<Service extends ServingNode, Call>(
   // Shorter paths come first: `/v1/kv/*` also matches `/v1/kv`, and the first match responds.
   const sorted = routes.toSorted((a, b) => a.path.length - b.path.length);
   for (const [path, ofPath] of Map.groupBy(sorted, ({ path }) => path)) {
-    const pattern = patternOf(path);
+    const pattern = honoPatternOf(path);
     for (const route of ofPath) {
       const method = route.method.toUpperCase();
       const handler = handlerOf(route);
       const handle = withBody<Service>((c) => handler(c, route));
-      app.on(method, pattern, measured(monitor.route(method, path), { handle, onError }));
+      app.on(method, pattern, withMetrics(monitor.route(method, path), { handle, onError }));
     }
-    app.all(pattern, allow(...ofPath.map(({ method }) => method.toUpperCase())));
+    app.all(pattern, allowOnlyMethods(...ofPath.map(({ method }) => method.toUpperCase())));
   }
   return app;
 }
 
 /** Converts a path from OpenAPI's notation into Hono's. A key may contain slashes. */
-export function patternOf(path: string): string {
+export function honoPatternOf(path: string): string {
   return path.replace("{key}", "*").replace("{", ":").replace("}", "");
 }

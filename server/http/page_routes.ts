@@ -8,7 +8,7 @@ import { NO_FIELDS } from "../operations/operation.ts";
 import { FILES as DASHBOARD } from "../page/built/dashboard.ts";
 import { FILES as PLAYGROUND } from "../page/built/playground.ts";
 import type { ApiContext, ApiEnv } from "./context.ts";
-import { allow } from "./middleware.ts";
+import { allowOnlyMethods } from "./middleware.ts";
 import { requestFields } from "./request_fields.ts";
 import { acceptsType, reply, replyBytes, replyEmpty } from "./response.ts";
 import { staticFile } from "./static_file.ts";
@@ -18,12 +18,12 @@ export function pageRoutes(): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   app.route("/", referenceRoutes());
 
-  app.get("/playground", indexOf(PLAYGROUND)).all(onlyGet);
+  app.get("/playground", indexPageHandler(PLAYGROUND)).all(onlyGet);
   app.get("/playground/", (c) => redirect(c, "../playground")).all(onlyGet);
   app.route("/playground", fileRoutes(PLAYGROUND));
 
   app.route("/ui", fileRoutes(DASHBOARD));
-  const dashboard = indexOf(DASHBOARD);
+  const dashboard = indexPageHandler(DASHBOARD);
   // Mounted under `/store`, the route `/` would not match `/store/`.
   app.get("/*", async (c, next) => {
     const { base, path } = c.get("raftkv");
@@ -55,9 +55,9 @@ function referenceRoutes(): Hono<ApiEnv> {
 }
 
 /** The files of a web page by name, each compressed with gzip and in base64. */
-type Files = Readonly<Record<string, string>>;
+type PackedPageFiles = Readonly<Record<string, string>>;
 
-function fileRoutes(files: Files): Hono<ApiEnv> {
+function fileRoutes(files: PackedPageFiles): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   for (const [name, packed] of Object.entries(files)) {
     if (name !== INDEX) app.get(`/${name}`, staticFile({ name, packed })).all(onlyGet);
@@ -65,7 +65,7 @@ function fileRoutes(files: Files): Hono<ApiEnv> {
   return app;
 }
 
-function indexOf(files: Files): (c: ApiContext) => Response {
+function indexPageHandler(files: PackedPageFiles): (c: ApiContext) => Response {
   return staticFile({ name: INDEX, packed: files[INDEX]! });
 }
 
@@ -74,4 +74,4 @@ function redirect(c: ApiContext, location: string): Response {
 }
 
 const INDEX = "index.html";
-const onlyGet = allow("GET");
+const onlyGet = allowOnlyMethods("GET");

@@ -30,7 +30,7 @@ export function requestFields(
   }
   if (!schema.hasBody) return fields;
   refusePartialBody(c);
-  if (schema.takesBytes && BYTES_TYPE.test(c.req.header("content-type") ?? "")) {
+  if (schema.takesBytes && OCTET_STREAM_TYPE.test(c.req.header("content-type") ?? "")) {
     // A copy, since the listener reuses this buffer for the next request.
     fields.value = body.slice();
     return fields;
@@ -48,7 +48,10 @@ export function requestFields(
  *
  * @throws {ApiError} `invalid_argument`
  */
-export function refuseCondition(c: ClusterContext, { groups, condition }: RequestSchema): void {
+export function refuseIgnoredCondition(
+  c: ClusterContext,
+  { groups, condition }: RequestSchema,
+): void {
   if (groups.header.ifMatch !== undefined) return;
   const hasIfMatch = c.req.header("if-match") !== undefined;
   if (!hasIfMatch && c.req.header("if-none-match") === undefined) return;
@@ -144,4 +147,4 @@ function* parseRest(input: JsonInput, schema: RequestSchema): Steps<void> {
 }
 
 /** Matches the `Content-Type` of a body of raw bytes. A body of any other type is parsed as JSON. */
-const BYTES_TYPE = /^\s*application\/octet-stream\s*(?:;|$)/i;
+const OCTET_STREAM_TYPE = /^\s*application\/octet-stream\s*(?:;|$)/i;

@@ -5,7 +5,7 @@ import { accepts } from "@std/http/negotiation";
 import type { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../listener/message.ts";
 import type { ServingNode } from "../service/services.ts";
-import { messageOf, newResponse } from "./adapter.ts";
+import { listenerRequestOf, newResponse } from "./adapter.ts";
 import type { ClusterContext } from "./context.ts";
 import { type ResponseInfo, serverTiming } from "../service/response_info.ts";
 
@@ -66,7 +66,7 @@ function respond(
   const { status = 200, isEndless = false, etag } = options;
   const parts = { status, headers, body, isEndless };
   addNodeHeaders(headers, c.get("raftkv").service, options);
-  if (messageOf(c.req.raw) !== undefined) return newResponse(c, parts);
+  if (listenerRequestOf(c.req.raw) !== undefined) return newResponse(c, parts);
   // The server that mounts the app may compress responses. That would delay the events of a watch,
   // and turn an entity tag into a weak one, which `If-Match` then refuses.
   if ((isEndless || etag !== undefined) && c.req.header("accept-encoding") !== undefined) {

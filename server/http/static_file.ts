@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { extname } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { acceptsEncodings } from "@std/http/negotiation";
-import { isUnchanged } from "./entity_tags.ts";
+import { matchesIfNoneMatch } from "./entity_tags.ts";
 import type { ApiContext } from "./context.ts";
 import { ACCEPT_LENGTH_MAX, replyBytes } from "./response.ts";
 
@@ -56,7 +56,7 @@ export function staticFile({ name, packed }: StaticFile): (c: ApiContext) => Res
       "content-security-policy": CONTENT_SECURITY_POLICY,
       "referrer-policy": "no-referrer",
     };
-    if (isUnchanged(c, etag)) {
+    if (matchesIfNoneMatch(c, etag)) {
       return replyBytes(c, null, { status: 304, type, headers });
     }
     if (!acceptsGzip(c)) {

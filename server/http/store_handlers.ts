@@ -5,9 +5,9 @@ import { invariant, LIMITS } from "@raftkv/core";
 import { freeBytes } from "@raftkv/core/internal";
 import type { KvRecord } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
-import { failsIfMatch, isUnchanged } from "./entity_tags.ts";
+import { failsIfMatch, matchesIfNoneMatch } from "./entity_tags.ts";
 import type { ApiContext, RouteHandler } from "./context.ts";
-import { refuseCondition, requestFields } from "./request_fields.ts";
+import { refuseIgnoredCondition, requestFields } from "./request_fields.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import { ndjsonOf } from "../operations/ndjson.ts";
 import {
@@ -20,20 +20,25 @@ import {
   type ServiceResponse,
 } from "../service/calls/service_call.ts";
 import {
-  findCall,
   type FoundKey,
   get,
   type GetRequest,
+  keyReadCall,
   keyResponse,
   rangeViewCall,
   viewOfKey,
   wholeRange,
 } from "../operations/read.ts";
-import { messageOf } from "./adapter.ts";
+import { listenerRequestOf } from "./adapter.ts";
 import { acceptsType, reply, replyBytes, replyEmpty, type ReplyOptions } from "./response.ts";
-import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
+import {
+  openChunkedBody,
+  replyHoldingWindow,
+  throwAsOverloaded,
+  windowRequestForBody,
+} from "./large_response.ts";
 import { type Pieces, piecesOfText, WINDOW_BYTES } from "../flow/mod.ts";
-import { getDocumentParts, getParts } from "../json/kv_json.ts";
+import { getResponseBytes, getResponseParts } from "../json/kv_json.ts";
 import { joinParts } from "../listener/joined_parts.ts";
 
 /** Executes an operation, and responds with its JSON. */
@@ -42,32 +47,34 @@ export const operationHandler: RouteHandler = async (c, route) => {
   const { service, caller } = request;
   const { schema } = route;
   invariant("parseCall" in schema, "a route without a call has a handler of its own");
-  if (route.method !== "get") refuseCondition(c, schema);
+  if (route.method !== "get") refuseIgnoredCondition(c, schema);
   let call: ServiceCall;
   try {
     const fields = requestFields(c, route);
     call = schema.parseCall(fields instanceof Promise ? await fields : fields, request);
   } catch (error) {
-    throw route.name === "put" ? withFormOfPut(error) : error;
+    throw route.name === "put" ? withPutBodyHint(error) : error;
   }
-  if (call.kind === "propose") call = { ...call, connection: messageOf(c.req.raw)?.source };
+  if (call.kind === "propose") call = { ...call, connection: listenerRequestOf(c.req.raw)?.source };
   const executed = await execute(service, call, caller);
   // A write has already taken effect, so its response must neither wait for memory nor be refused.
   if (call.kind !== "read" || typeof executed.result.json === "string") {
     return replyExecuted(c, executed);
   }
-  const window = service.budget.responses.maybeAcquire(wholeRequest(c, LIMITS.listBytesMax));
-  if (window !== null) return replyWhole(c, window, () => replyExecuted(c, executed));
+  const window = service.budget.responses.maybeAcquire(
+    windowRequestForBody(c, LIMITS.listBytesMax),
+  );
+  if (window !== null) return replyHoldingWindow(c, window, () => replyExecuted(c, executed));
   const { result: { parts, revision }, served } = executed;
-  if (parts === undefined) return readAgain(c, call);
-  return replyInPieces(c, piecesOfText(parts, "\n"), { call, revision, served, type: JSON_TYPE });
+  if (parts === undefined) return repeatReadWithWindow(c, call);
+  return replyInChunks(c, piecesOfText(parts, "\n"), { call, revision, served, type: JSON_TYPE });
 };
 
 /**
  * Appends the expected form of the body to the error of a malformed PUT. Other stores take the bare
  * value as the body.
  */
-function withFormOfPut(error: unknown): unknown {
+function withPutBodyHint(error: unknown): unknown {
   if (!(error instanceof ApiError)) return error;
   if (error.code !== "invalid_json" && error.code !== "invalid_body") return error;
   const form = 'Send {"value": ...}, and check that your shell keeps the double quotes.';
@@ -78,11 +85,11 @@ function withFormOfPut(error: unknown): unknown {
  * Waits for a response window (reserved memory), and then repeats the read. This way the request
  * holds no result in memory while it waits.
  */
-async function readAgain(c: ApiContext, call: ReadCall): Promise<Response> {
+async function repeatReadWithWindow(c: ApiContext, call: ReadCall): Promise<Response> {
   const { service, caller } = c.get("raftkv");
-  const request = { ...wholeRequest(c, LIMITS.listBytesMax), waitMsMax: call.timeoutMs };
+  const request = { ...windowRequestForBody(c, LIMITS.listBytesMax), waitMsMax: call.timeoutMs };
   const window = await service.budget.responses.acquire(request).catch(throwAsOverloaded);
-  return replyWhole(
+  return replyHoldingWindow(
     c,
     window,
     async () => replyExecuted(c, await repeatRead(service, call, caller)),
@@ -90,13 +97,13 @@ async function readAgain(c: ApiContext, call: ReadCall): Promise<Response> {
 }
 
 /** Streams the response to a read in chunks, which are created from an immutable view of the store. */
-async function replyInPieces(
+async function replyInChunks(
   c: ApiContext,
-  pieces: Pieces,
+  chunks: Pieces,
   { call, ...options }: ReplyOptions & { readonly call: ReadCall<unknown> },
 ): Promise<Response> {
   const { service, caller } = c.get("raftkv");
-  const body = await bodyInPieces(c, pieces, {
+  const body = await openChunkedBody(c, chunks, {
     pin: service.pinView(),
     waitMsMax: call.timeoutMs,
     check: () => service.guard.check(caller, needsOf(call)),
@@ -107,7 +114,7 @@ async function replyInPieces(
 function replyExecuted(c: ApiContext, { result, served }: Executed): Response | Promise<Response> {
   const { json, revision, modRevision, replayed, valueBytes = 0 } = result;
   const etag = modRevision === undefined ? undefined : etagOf(modRevision);
-  const options = { revision, served, etag, headers: replayed && REPLAYED };
+  const options = { revision, served, etag, headers: replayed && REPLAYED_HEADERS };
   if (typeof json === "string") return reply(c, json, options);
   const { host, budget } = c.get("raftkv").service;
   // Writing the JSON in later time slices keeps the value and its text in memory. If the budget has
@@ -129,15 +136,17 @@ export const keyHandler: RouteHandler = async (c, route) => {
   const { result: { viewed, form }, served } = executed;
   if (viewed === null || form === "unchanged") return replyKey(c, executed);
   const { record, revision } = viewed;
-  const window = service.budget.responses.maybeAcquire(wholeRequest(c, record.value.length));
-  if (window !== null) return replyWhole(c, window, () => replyKey(c, executed));
+  const window = service.budget.responses.maybeAcquire(
+    windowRequestForBody(c, record.value.length),
+  );
+  if (window !== null) return replyHoldingWindow(c, window, () => replyKey(c, executed));
   const options = { call, revision, served, etag: etagOf(record.modRevision) };
   if (form === "bytes") {
     const headers = { ...rawHeaders(record), "content-length": `${record.value.length}` };
-    return replyInPieces(c, piecesOfBytes(record.value), { ...options, headers });
+    return replyInChunks(c, splitIntoChunks(record.value), { ...options, headers });
   }
-  const pieces = piecesOfText(getParts(record, revision), "\n");
-  return replyInPieces(c, pieces, { ...options, type: JSON_TYPE });
+  const chunks = piecesOfText(getResponseParts(record, revision), "\n");
+  return replyInChunks(c, chunks, { ...options, type: JSON_TYPE });
 };
 
 /**
@@ -145,17 +154,17 @@ export const keyHandler: RouteHandler = async (c, route) => {
  * `keyHandler` would keep that handler's result in memory.
  */
 function keyCall(c: ApiContext, query: GetRequest): ReadCall<KeyResult> {
-  return findCall(query, (found, reader) => ({
+  return keyReadCall(query, (found, reader) => ({
     found,
     viewed: found.record.value.length > WINDOW_BYTES ? viewOfKey(found, reader) : null,
-    form: formOf(c, found),
+    form: chooseResponseForm(c, found),
   }));
 }
 
 /** Splits a value into chunks. They are copies, since a program that mounts the app may modify them. */
-function* piecesOfBytes(bytes: Uint8Array): Generator<Uint8Array> {
-  const pieceBytes = WINDOW_BYTES / 2;
-  for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.slice(at, at + pieceBytes);
+function* splitIntoChunks(bytes: Uint8Array): Generator<Uint8Array> {
+  const chunkBytes = WINDOW_BYTES / 2;
+  for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.slice(at, at + chunkBytes);
 }
 
 function replyKey(
@@ -166,7 +175,7 @@ function replyKey(
   const { record, revision } = found;
   const options = { revision, served, etag: etagOf(record.modRevision) };
   if (form === "document") {
-    const body = joinParts(getDocumentParts(record, revision));
+    const body = joinParts(getResponseBytes(record, revision));
     freeBytes(record.value);
     return replyBytes(c, body, { ...options, type: JSON_TYPE });
   }
@@ -182,7 +191,7 @@ interface KeyResult {
    * the value is large.
    */
   readonly viewed: FoundKey | null;
-  readonly form: Form;
+  readonly form: KeyResponseForm;
 }
 
 /**
@@ -190,28 +199,28 @@ interface KeyResult {
  * a prepared JSON response. A `document` is JSON around a long JSON value, which is copied as it is
  * stored.
  */
-type Form = "unchanged" | "bytes" | "document" | ServiceResponse;
+type KeyResponseForm = "unchanged" | "bytes" | "document" | ServiceResponse;
 
 /**
  * Chooses how to respond to the read of a key, and writes the JSON if that is the form. This runs
  * as part of the read, which the node paces. If responses were written in a later event-loop turn,
  * each would hold a copy of its value while it waited.
  */
-function formOf(c: ApiContext, found: FoundKey): Form {
+function chooseResponseForm(c: ApiContext, found: FoundKey): KeyResponseForm {
   const { record } = found;
   const etag = etagOf(record.modRevision);
   if (failsIfMatch(c, etag)) {
     throw new ApiError("precondition_failed", `Its revision is ${record.modRevision}.`);
   }
-  if (isUnchanged(c, etag)) return "unchanged";
+  if (matchesIfNoneMatch(c, etag)) return "unchanged";
   if (acceptsType(c, "application/octet-stream")) return "bytes";
-  const isDocument = record.encoding === "json" && record.value.length > SHORT_BYTES_MAX;
+  const isDocument = record.encoding === "json" && record.value.length > INLINE_JSON_BYTES_MAX;
   return isDocument ? "document" : keyResponse(found);
 }
 
 /** Responds with one page of a range as JSON, or with the whole range as newline-delimited JSON. */
 export const rangeHandler: RouteHandler = async (c, route) => {
-  if (!acceptsType(c, LINES)) return await operationHandler(c, route);
+  if (!acceptsType(c, NDJSON_TYPE)) return await operationHandler(c, route);
   const { service, caller } = c.get("raftkv");
   const query = wholeRange.parse(await requestFields(c, { ...route, schema: wholeRange }));
   // A count is one line either way.
@@ -224,17 +233,22 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   const call = rangeViewCall(query);
   const { result: view, served } = await execute(service, call, caller);
   const { revision } = view.range;
-  return replyInPieces(c, piecesOfText(ndjsonOf(view)), { call, revision, served, type: LINES });
+  return replyInChunks(c, piecesOfText(ndjsonOf(view)), {
+    call,
+    revision,
+    served,
+    type: NDJSON_TYPE,
+  });
 };
 
 /**
  * A JSON value up to this size is sent in one string with the response headers, which is faster
  * than sending it as bytes.
  */
-const SHORT_BYTES_MAX = 2_048;
+const INLINE_JSON_BYTES_MAX = 2_048;
 const JSON_TYPE = "application/json";
-const LINES = "application/x-ndjson";
-const REPLAYED = { "idempotent-replayed": "true" };
+const NDJSON_TYPE = "application/x-ndjson";
+const REPLAYED_HEADERS = { "idempotent-replayed": "true" };
 
 function etagOf(modRevision: number): string {
   return `"${modRevision}"`;

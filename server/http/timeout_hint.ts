@@ -6,7 +6,7 @@ import { ApiError, type FailureCode } from "@raftkv/core/api";
 import type { ClusterContext } from "./context.ts";
 
 /** The failures with which a request ends when its time is up. */
-const TIMED_OUT: readonly FailureCode[] = [
+const TIMEOUT_CODES: readonly FailureCode[] = [
   "timeout",
   "no_leader",
   "too_stale",
@@ -19,7 +19,7 @@ const TIMED_OUT: readonly FailureCode[] = [
  */
 export function withTimeoutHint(c: ClusterContext, failure: ApiError): ApiError {
   const { code, message, outcome } = failure;
-  if (!TIMED_OUT.includes(code)) return failure;
+  if (!TIMEOUT_CODES.includes(code)) return failure;
   const timeout = new URLSearchParams(c.get("raftkv").query).get("timeout") ?? "";
   if (!/^[\d.]{1,16}$/.test(timeout)) return failure;
   const hint = `timeout=${timeout} means ${timeout} ms; seconds need a unit, as in timeout=5s.`;

@@ -16,7 +16,12 @@ import { watch as watchSchema, watchCall } from "../operations/watch.ts";
 import type { RouteHandler } from "./context.ts";
 import { requestFields } from "./request_fields.ts";
 import { acceptsType, replyBytes } from "./response.ts";
-import { bookmarkJson, endJson, eventsMessage, type Watch } from "../operations/watch_message.ts";
+import {
+  bookmarkJson,
+  eventsMessage,
+  type Watch,
+  watchEndJson,
+} from "../operations/watch_message.ts";
 
 /**
  * Starts a watch. It streams server-sent events, which browsers resume automatically, or
@@ -89,7 +94,7 @@ function watchStream(
       if (session.isClosed) return;
       if (notice.kind === "events") return controller.enqueue(notice.messages[0]!);
       if (notice.kind === "denied" || notice.kind === "compacted") {
-        controller.enqueue(encode(endJson(notice, service.events), { type: notice.kind }));
+        controller.enqueue(encode(watchEndJson(notice, service.events), { type: notice.kind }));
       }
       controller.close();
       close();

@@ -6,7 +6,7 @@ import { type ClientSocket, SUBPROTOCOL, WEBSOCKET_PATH } from "../listener/clie
 import { upgradeFailure } from "../listener/websocket_upgrade.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { ApiError } from "@raftkv/core/api";
-import { messageOf } from "./adapter.ts";
+import { listenerRequestOf } from "./adapter.ts";
 import type { ApiEnv } from "./context.ts";
 
 /** Creates the sub-app that hands WebSockets to the node. */
@@ -15,7 +15,7 @@ export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins)
     const { raw } = c.req;
     const { service, caller } = c.get("raftkv");
     const isUpgrade = c.req.header("upgrade")?.toLowerCase() === "websocket";
-    if (!isUpgrade || messageOf(raw) !== undefined) throw new ApiError("route_not_found");
+    if (!isUpgrade || listenerRequestOf(raw) !== undefined) throw new ApiError("route_not_found");
     if (service.isStopping) throw new ApiError("stopping");
     const headers = new Map(raw.headers);
     const failure = upgradeFailure({ path: WEBSOCKET_PATH, headers, failure: null }, origins);

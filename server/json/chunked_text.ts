@@ -21,19 +21,21 @@ export function startText(slices: TextSteps): ChunkedText {
   return first.done === true ? first.value : slices;
 }
 
-type Ends = readonly [before: string, after: string];
+type PrefixAndSuffix = readonly [before: string, after: string];
 
 /** Puts a prefix and a suffix around a string that may still be under construction. */
-export function enclosed(text: ChunkedText, ends: Ends): ChunkedText {
-  return typeof text === "string" ? ends[0] + text + ends[1] : enclosedChunks(text, ends);
+export function withPrefixAndSuffix(text: ChunkedText, ends: PrefixAndSuffix): ChunkedText {
+  return typeof text === "string"
+    ? ends[0] + text + ends[1]
+    : withPrefixAndSuffixInSteps(text, ends);
 }
 
-function* enclosedChunks(text: TextSteps, [before, after]: Ends): TextSteps {
+function* withPrefixAndSuffixInSteps(text: TextSteps, [before, after]: PrefixAndSuffix): TextSteps {
   return before + (yield* text) + after;
 }
 
 /** Joins the texts of all items with commas. */
-export function* joined<Item>(
+export function* joinWithCommas<Item>(
   items: Iterable<Item>,
   textOf: (item: Item) => ChunkedText,
 ): TextSteps {
@@ -44,12 +46,12 @@ export function* joined<Item>(
     const one = typeof made === "string" ? made : yield* made;
     text += text === "" ? one : `,${one}`;
     units += one.length;
-    if (units < SLICE_UNITS) continue;
+    if (units < CHARACTERS_PER_STEP) continue;
     units = 0;
     yield STEP_WORK;
   }
   return text;
 }
 
-/** The number of characters after which `joined` yields, so that other work can run. */
-const SLICE_UNITS = 262_144;
+/** The number of characters after which `joinWithCommas` yields, so that other work can run. */
+const CHARACTERS_PER_STEP = 262_144;

@@ -13,10 +13,10 @@ import type { JsonSink } from "./json_reader.ts";
 export const REQUEST_PARTS_MAX = 4_096;
 
 /** A JSON member with this name holds a value for the store. */
-const VALUE = "value";
+const STORED_VALUE_FIELD = "value";
 
 /** An array or object whose closing bracket has not been read yet. */
-interface Unfinished {
+interface OpenContainer {
   readonly container: unknown[] | Record<string, unknown>;
   /** If the container is an object: the name of the member whose value comes next. */
   name: string;
@@ -29,12 +29,12 @@ export class JsonBuilder implements JsonSink {
   /** The requests from which members were dropped because they exceed `REQUEST_PARTS_MAX`. */
   truncated: Set<unknown> | undefined;
   readonly #text: string;
-  readonly #unfinished: Unfinished[] = [];
+  readonly #unfinished: OpenContainer[] = [];
   #partsLeft = REQUEST_PARTS_MAX;
   /** Whether the array or object that began last is within `REQUEST_PARTS_MAX`, and so is kept. */
   #isKept = true;
   /** Where a string that arrives in several parts begins in the text, and its decoded parts so far. */
-  #stringStart = NONE;
+  #stringStart = NO_STRING;
   #parts = "";
 
   constructor(text: string) {
@@ -65,7 +65,7 @@ export class JsonBuilder implements JsonSink {
 
   /** Receives a part of a string or member name that continues. */
   onPart(start: number, end: number): void {
-    if (this.#stringStart === NONE) this.#stringStart = start;
+    if (this.#stringStart === NO_STRING) this.#stringStart = start;
     this.#parts += this.#decode(start, end);
   }
 
@@ -75,7 +75,7 @@ export class JsonBuilder implements JsonSink {
   }
 
   onString(start: number, end: number): void {
-    const from = this.#stringStart === NONE ? start : this.#stringStart;
+    const from = this.#stringStart === NO_STRING ? start : this.#stringStart;
     const text = this.#stringTo(start, end);
     if (!this.#isWithinLimit()) return;
     // Half a surrogate pair is valid JSON but not UTF-8: it is stored as the escape that the client
@@ -101,7 +101,7 @@ export class JsonBuilder implements JsonSink {
   /** Whether the next token belongs to a value for the store. */
   get #isValue(): boolean {
     const top = this.#unfinished.at(-1);
-    return top !== undefined && top.name === VALUE;
+    return top !== undefined && top.name === STORED_VALUE_FIELD;
   }
 
   /** Decodes the last part of a string or member name, and returns it joined with the earlier parts. */
@@ -109,7 +109,7 @@ export class JsonBuilder implements JsonSink {
     const last = this.#decode(start, end);
     const whole = this.#parts === "" ? last : this.#parts + last;
     this.#parts = "";
-    this.#stringStart = NONE;
+    this.#stringStart = NO_STRING;
     return whole;
   }
 
@@ -162,4 +162,4 @@ export class JsonBuilder implements JsonSink {
 }
 
 /** The value of `#stringStart` while no string is in progress. */
-const NONE = -1;
+const NO_STRING = -1;

@@ -52,13 +52,13 @@ function newState(kind: StateKind, like = 0): number {
 }
 
 /** Makes each of the characters lead from `state` to `next`. Returns `state`. */
-function on(state: number, characters: string, next: number): number {
+function setTransition(state: number, characters: string, next: number): number {
   for (const character of characters) TRANSITIONS[state + character.charCodeAt(0)] = next;
   return state;
 }
 
 function betweenTokens(): number {
-  return on(newState("between"), SPACE, ACTION.skipSpace);
+  return setTransition(newState("between"), SPACE, ACTION.skipSpace);
 }
 
 /**
@@ -66,18 +66,21 @@ function betweenTokens(): number {
  * Returns its first state.
  */
 function sequence(kind: StateKind, sets: readonly string[], after: number): number {
-  return sets.reduceRight((next, characters) => on(newState(kind), characters, next), after);
+  return sets.reduceRight(
+    (next, characters) => setTransition(newState(kind), characters, next),
+    after,
+  );
 }
 
 function addString(before: number, after: number): void {
   const inside = newState("string");
   const escape = newState("escape");
-  on(before, '"', inside);
+  setTransition(before, '"', inside);
   TRANSITIONS.fill(inside, inside + " ".charCodeAt(0), inside + ROW_LENGTH);
-  on(inside, '"', after);
-  on(inside, "\\", escape);
-  on(escape, '"\\/bfnrt', inside);
-  on(escape, "u", sequence("escape", Array(4).fill(`${DIGITS}abcdefABCDEF`), inside));
+  setTransition(inside, '"', after);
+  setTransition(inside, "\\", escape);
+  setTransition(escape, '"\\/bfnrt', inside);
+  setTransition(escape, "u", sequence("escape", Array(4).fill(`${DIGITS}abcdefABCDEF`), inside));
 }
 
 /**
@@ -87,63 +90,65 @@ function addString(before: number, after: number): void {
 function addNumber(before: number, after: number): void {
   const moreDigits = () => {
     const state = newState("between", after);
-    return on(state, DIGITS, state);
+    return setTransition(state, DIGITS, state);
   };
   const zero = newState("between", after);
   const [integer, fraction, exponent] = [moreDigits(), moreDigits(), moreDigits()];
   const minus = newState("word");
   const point = sequence("word", [DIGITS], fraction);
   const letterE = sequence("word", ["+-", DIGITS], exponent);
-  on(letterE, DIGITS, exponent);
-  on(before, "-", minus);
+  setTransition(letterE, DIGITS, exponent);
+  setTransition(before, "-", minus);
   for (const state of [before, minus]) {
-    on(state, "0", zero);
-    on(state, DIGITS.slice(1), integer);
+    setTransition(state, "0", zero);
+    setTransition(state, DIGITS.slice(1), integer);
   }
-  for (const state of [zero, integer]) on(state, ".", point);
-  for (const state of [zero, integer, fraction]) on(state, "eE", letterE);
-  for (const state of [zero, integer, fraction, exponent]) on(state, SPACE, ACTION.endNumber);
+  for (const state of [zero, integer]) setTransition(state, ".", point);
+  for (const state of [zero, integer, fraction]) setTransition(state, "eE", letterE);
+  for (const state of [zero, integer, fraction, exponent]) {
+    setTransition(state, SPACE, ACTION.endNumber);
+  }
 }
 
 function addValue(before: number, after: number): void {
-  on(before, "[", ACTION.openArray);
-  on(before, "{", ACTION.openObject);
+  setTransition(before, "[", ACTION.openArray);
+  setTransition(before, "{", ACTION.openObject);
   addString(before, after);
   addNumber(before, after);
   for (const [first, ...rest] of ["true", "false", "null"]) {
-    on(before, first!, sequence("word", rest, after));
+    setTransition(before, first!, sequence("word", rest, after));
   }
 }
 
 /** The parser states that brackets lead to inside an array or object. */
-export interface Container {
+export interface ContainerStates {
   /** The state right after the opening bracket of the array or object. */
   readonly first: number;
   /** The state after one of its elements or member values. */
   readonly afterValue: number;
 }
 
-function addArray(): Container {
+function addArray(): ContainerStates {
   const [value, afterValue] = [betweenTokens(), betweenTokens()];
-  on(afterValue, ",", value);
-  on(afterValue, "]", ACTION.close);
+  setTransition(afterValue, ",", value);
+  setTransition(afterValue, "]", ACTION.close);
   addValue(value, afterValue);
-  return { first: on(newState("between", value), "]", ACTION.close), afterValue };
+  return { first: setTransition(newState("between", value), "]", ACTION.close), afterValue };
 }
 
-function addObject(): Container {
+function addObject(): ContainerStates {
   const [name, afterName] = [betweenTokens(), betweenTokens()];
   const [value, afterValue] = [betweenTokens(), betweenTokens()];
   addString(name, afterName);
-  on(afterName, ":", value);
-  on(afterValue, ",", name);
-  on(afterValue, "}", ACTION.close);
+  setTransition(afterName, ":", value);
+  setTransition(afterValue, ",", name);
+  setTransition(afterValue, "}", ACTION.close);
   addValue(value, afterValue);
-  return { first: on(newState("between", name), "}", ACTION.close), afterValue };
+  return { first: setTransition(newState("between", name), "}", ACTION.close), afterValue };
 }
 
 /** The states of an array. */
-export const ARRAY: Container = addArray();
+export const ARRAY: ContainerStates = addArray();
 
 /** The states of an object. */
-export const OBJECT: Container = addObject();
+export const OBJECT: ContainerStates = addObject();

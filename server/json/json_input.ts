@@ -6,7 +6,7 @@ import { JsonBuilder, REQUEST_PARTS_MAX } from "./json_builder.ts";
 import { JsonReader } from "./json_reader.ts";
 
 /** The number of characters that are parsed in one slice, which takes two milliseconds at most. */
-export const SLICE_UNITS = 131_072;
+export const SLICE_CHARACTERS = 131_072;
 
 /** The members of a parsed JSON object. */
 export type JsonFields = Record<string, unknown>;
@@ -22,13 +22,13 @@ export class JsonInput {
   }
 
   /**
-   * Parses the next `SLICE_UNITS` characters.
+   * Parses the next `SLICE_CHARACTERS` characters.
    *
    * @returns Whether the end of the text was reached.
    * @throws {ApiError} `invalid_json`, or `invalid_body` if it nests too deep
    */
   readSlice(): boolean {
-    return this.#reader.read(SLICE_UNITS);
+    return this.#reader.read(SLICE_CHARACTERS);
   }
 
   /** The result, complete after the last slice. */

@@ -4,7 +4,7 @@
 import { ApiError } from "@raftkv/core/api";
 import { JsonValidator } from "./json_validator.ts";
 import type { RawJson } from "./raw_json.ts";
-import { insideEnd, NO_NUMBER, numberEnd, spaceEnd } from "./tokenizer.ts";
+import { NO_NUMBER, numberEnd, spaceEnd, stringContentEnd } from "./tokenizer.ts";
 
 /** The maximum nesting depth of arrays and objects in a body. */
 export const BODY_DEPTH_MAX = 200;
@@ -76,7 +76,7 @@ export class JsonReader {
         continue;
       }
       if (this.#expected === "restOfString" || this.#expected === "restOfName") {
-        this.#onInside(this.#expected === "restOfName");
+        this.#readStringContent(this.#expected === "restOfName");
         continue;
       }
       const until = Math.min(this.#until, this.#text.length);
@@ -118,7 +118,7 @@ export class JsonReader {
         return this.#begin(true);
       case QUOTE:
         this.#at++;
-        return this.#onInside(false);
+        return this.#readStringContent(false);
       case LOWER_T:
         return this.#onLiteral("true", true);
       case LOWER_F:
@@ -140,9 +140,9 @@ export class JsonReader {
   }
 
   /** Reads a string or name after its first quote, to the last quote or the end of the slice. */
-  #onInside(isName: boolean): void {
+  #readStringContent(isName: boolean): void {
     const start = this.#at;
-    this.#at = insideEnd(this.#text, { from: start, until: this.#until });
+    this.#at = stringContentEnd(this.#text, { from: start, until: this.#until });
     const end = this.#at;
     if (this.#text.charCodeAt(end) !== QUOTE) {
       if (end < this.#until) return this.#fail();
@@ -192,7 +192,7 @@ export class JsonReader {
   #onName(code: number): void {
     if (code !== QUOTE) return this.#fail();
     this.#at++;
-    this.#onInside(true);
+    this.#readStringContent(true);
   }
 
   #onLiteral(word: string, value: boolean | null): void {
@@ -216,13 +216,15 @@ export class JsonReader {
 
   #fail(): never {
     const place = this.#at < this.#text.length ? `at character ${this.#at + 1}` : "at its end";
-    const hint = UNQUOTED.test(this.#text) ? " A shell may have removed its double quotes." : "";
+    const hint = SHELL_STRIPPED_QUOTES.test(this.#text)
+      ? " A shell may have removed its double quotes."
+      : "";
     throw new ApiError("invalid_json", `The body is not valid JSON ${place}.${hint}`);
   }
 }
 
 /** Matches the start of `'{"name": 1}'` after cmd or PowerShell 5 has stripped its double quotes. */
-const UNQUOTED = /^'?\{ ?\w{1,64}:/;
+const SHELL_STRIPPED_QUOTES = /^'?\{ ?\w{1,64}:/;
 
 function tooDeep(): ApiError {
   return new ApiError("invalid_body", `The body nests deeper than ${BODY_DEPTH_MAX} levels.`);

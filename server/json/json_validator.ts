@@ -2,23 +2,23 @@
 
 import { ACTION, ARRAY, FIRST_STATE, kindOf, OBJECT, TRANSITIONS } from "./json_grammar.ts";
 import { RawJson } from "./raw_json.ts";
-import { insideEnd } from "./tokenizer.ts";
+import { stringContentEnd } from "./tokenizer.ts";
 
 /** The result of validating one more part of the text. */
 export type ValidationResult = "complete" | "incomplete" | "invalid" | "too deep";
 
 /**
  * The maximum number of characters that go through the transition table in one run. After each run the
- * validator checks whether it is inside a string, which `insideEnd` skips faster than the table.
+ * validator checks whether it is inside a string, which `stringContentEnd` skips faster than the table.
  */
-const RUN_UNITS = 2_048;
-const FIRST_RUN_UNITS = 32;
+const RUN_CHARACTERS_MAX = 2_048;
+const FIRST_RUN_CHARACTERS = 32;
 
 /**
  * Scratch buffer for the UTF-8 bytes of one run. Reading the characters from the string instead
  * would take as long as all the rest of the validation.
  */
-const runBytes = new Uint8Array(3 * RUN_UNITS);
+const runBytes = new Uint8Array(3 * RUN_CHARACTERS_MAX);
 const encoder = new TextEncoder();
 
 /** Validates one array or object, in slices. */
@@ -53,10 +53,15 @@ export class JsonValidator {
     const until = Math.min(position, text.length);
     // A text may have thousands of short values, so runs start short and grow with what has been read.
     while (this.at < until) {
-      const units = Math.min(FIRST_RUN_UNITS + 2 * (this.at - this.#start), RUN_UNITS);
+      const units = Math.min(
+        FIRST_RUN_CHARACTERS + 2 * (this.at - this.#start),
+        RUN_CHARACTERS_MAX,
+      );
       const result = this.#run(Math.min(this.at + units, until));
       if (result !== "incomplete") return result;
-      if (kindOf(this.#state) === "string") this.at = insideEnd(text, { from: this.at, until });
+      if (kindOf(this.#state) === "string") {
+        this.at = stringContentEnd(text, { from: this.at, until });
+      }
     }
     return this.at < text.length ? "incomplete" : this.#refuse(this.#state, this.at);
   }
@@ -72,7 +77,7 @@ export class JsonValidator {
       if (next >= firstState) {
         state = next;
       } else if (next === close && open.length === 1) {
-        this.at += unitsIn(runBytes, at + 1);
+        this.at += utf16LengthOf(runBytes, at + 1);
         return "complete";
       } else if (next === close) {
         open.pop();
@@ -81,7 +86,7 @@ export class JsonValidator {
         this.#isCompact = false;
         if (next === endNumber) state = open[open.length - 1]!;
       } else if (next === refuse) {
-        return this.#refuse(state, this.at + unitsIn(runBytes, at));
+        return this.#refuse(state, this.at + utf16LengthOf(runBytes, at));
       } else {
         if (open.length === this.#depthMax) return "too deep";
         const { first, afterValue } = next === openArray ? ARRAY : OBJECT;
@@ -101,13 +106,13 @@ export class JsonValidator {
   #refuse(state: number, at: number): "invalid" {
     const kind = kindOf(state);
     this.at = kind === "escape" ? this.#text.lastIndexOf("\\", at - 1) : at;
-    while (kind === "word" && isInWord(this.#text.charCodeAt(this.at - 1))) this.at--;
+    while (kind === "word" && isInNumberOrLiteral(this.#text.charCodeAt(this.at - 1))) this.at--;
     return "invalid";
   }
 }
 
 /** Returns how many UTF-16 code units the first `sizeBytes` bytes of some UTF-8 decode to. */
-function unitsIn(utf8: Uint8Array, sizeBytes: number): number {
+function utf16LengthOf(utf8: Uint8Array, sizeBytes: number): number {
   let units = 0;
   for (let at = 0; at < sizeBytes; at++) {
     const byte = utf8[at]!;
@@ -120,7 +125,7 @@ function unitsIn(utf8: Uint8Array, sizeBytes: number): number {
  * Whether a character continues a number or literal when scanning backwards: it is not white space,
  * `,`, `:` or `[`, which may precede a value.
  */
-function isInWord(code: number): boolean {
+function isInNumberOrLiteral(code: number): boolean {
   return code > SPACE && code !== COMMA && code !== COLON && code !== OPEN_BRACKET;
 }
 

@@ -5,15 +5,20 @@ import { Buffer, isUtf8 } from "node:buffer";
 import { escapeBytes } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
 import { STEP_WORK } from "../steps.ts";
-import { type ChunkedText, enclosed, joined, type TextSteps } from "./chunked_text.ts";
+import {
+  type ChunkedText,
+  joinWithCommas,
+  type TextSteps,
+  withPrefixAndSuffix,
+} from "./chunked_text.ts";
 
 /** Returns the JSON response to the read of a key (`GetAnswer`). */
-export function getJson(record: KvRecord, revision: number): ChunkedText {
+export function getResponseJson(record: KvRecord, revision: number): ChunkedText {
   return keyValueJson(record, `,"revision":${revision}`);
 }
 
-/** Like `getJson`, but yields the JSON in short parts, for streaming. */
-export function getParts(record: KvRecord, revision: number): Iterable<string> {
+/** Like `getResponseJson`, but yields the JSON in short parts, for streaming. */
+export function getResponseParts(record: KvRecord, revision: number): Iterable<string> {
   return keyValueParts(record, `,"revision":${revision}`);
 }
 
@@ -23,12 +28,12 @@ export function getParts(record: KvRecord, revision: number): Iterable<string> {
  *
  * @throws {TypeError} if the value is corrupt, so that it is not UTF-8
  */
-export function getDocumentParts(record: KvRecord, revision: number): Uint8Array[] {
+export function getResponseBytes(record: KvRecord, revision: number): Uint8Array[] {
   if (!isUtf8(record.value)) throw new TypeError("Cannot send a value: It is not UTF-8");
   return [
     Buffer.from(`{"key":${keyJson(record.key)},"value":`),
     record.value,
-    Buffer.from(`,${historyFields(record)},"revision":${revision}}\n`),
+    Buffer.from(`,${revisionFields(record)},"revision":${revision}}\n`),
   ];
 }
 
@@ -45,7 +50,7 @@ export function* listJson(
   page: ListedPage,
 ): TextSteps {
   const { keysOnly = false } = page;
-  const items = yield* joined(records, (record) => itemJson(record, { keysOnly }));
+  const items = yield* joinWithCommas(records, (record) => itemJson(record, { keysOnly }));
   return `{"items":[${items}${listEnd(page)}`;
 }
 
@@ -94,23 +99,23 @@ export function itemJson(record: KvRecord, options: { readonly keysOnly: boolean
 
 /** Returns the JSON of a key (`KeyValueJson`) without its value. */
 export function keyItemJson(record: KvRecord): string {
-  return `{"key":${keyJson(record.key)},${historyFields(record)}}`;
+  return `{"key":${keyJson(record.key)},${revisionFields(record)}}`;
 }
 
 function keyValueJson(record: KvRecord, moreFields: string): ChunkedText {
-  return enclosed(valueFields(record), [
+  return withPrefixAndSuffix(valueFields(record), [
     `{"key":${keyJson(record.key)},`,
-    `,${historyFields(record)}${moreFields}}`,
+    `,${revisionFields(record)}${moreFields}}`,
   ]);
 }
 
 function* keyValueParts(record: KvRecord, moreFields: string): Generator<string> {
   yield `{"key":${keyJson(record.key)},`;
   yield* valueParts(record);
-  yield `,${historyFields(record)}${moreFields}}`;
+  yield `,${revisionFields(record)}${moreFields}}`;
 }
 
-function historyFields({ createRevision, modRevision, version, lease }: KvRecord): string {
+function revisionFields({ createRevision, modRevision, version, lease }: KvRecord): string {
   return `"createRevision":${createRevision},"modRevision":${modRevision},"version":${version}` +
     leaseField(lease);
 }

@@ -15,7 +15,7 @@ export interface StoredValue {
 }
 
 /** The reason why a value is refused. */
-export interface ValueFault {
+export interface ValueRejection {
   /**
    * The failure code. If it is absent, the default code for the field's location in the request
    * applies.
@@ -35,7 +35,7 @@ export interface ValueFault {
 export function storedValueOf(
   given: unknown,
   options: { readonly isBase64: boolean },
-): StoredValue | ValueFault {
+): StoredValue | ValueRejection {
   const stored = given === undefined
     ? { rule: "is missing" }
     : given instanceof Uint8Array
@@ -47,7 +47,7 @@ export function storedValueOf(
   return { code: "value_too_large", rule: "is larger than 1,048,576 bytes" };
 }
 
-function bytesOf(given: unknown): StoredValue | ValueFault {
+function bytesOf(given: unknown): StoredValue | ValueRejection {
   try {
     if (typeof given === "string") {
       return { value: Uint8Array.fromBase64(given), encoding: "bytes" };
@@ -58,7 +58,7 @@ function bytesOf(given: unknown): StoredValue | ValueFault {
   return { rule: "is not base64" };
 }
 
-function jsonOf(given: unknown): StoredValue | ValueFault {
+function jsonOf(given: unknown): StoredValue | ValueRejection {
   if (typeof given === "string" && given.isWellFormed()) {
     return { value: utf8Of(given), encoding: "text" };
   }
@@ -106,18 +106,18 @@ function isSpace(byte: number): boolean {
  * command has been encoded.
  */
 export function utf8Of(text: string): Uint8Array {
-  const room = values.reserve(text.length);
-  if (encoder.encodeInto(text, room).read === text.length) return values.keep(room);
+  const reserved = valueSlab.reserve(text.length);
+  if (encoder.encodeInto(text, reserved).read === text.length) return valueSlab.keep(reserved);
   // The text is not ASCII, so it needs more than one byte per character.
-  freeBytes(room);
-  const bytes = values.keep(values.reserve(Buffer.byteLength(text)));
+  freeBytes(reserved);
+  const bytes = valueSlab.keep(valueSlab.reserve(Buffer.byteLength(text)));
   encoder.encodeInto(text, bytes);
   return bytes;
 }
 
 const encoder = new TextEncoder();
 /** Memory for values until their commands are encoded. */
-const values = new ByteSlab();
+const valueSlab = new ByteSlab();
 const TAB = 0x09;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;

@@ -23,7 +23,7 @@ export function spaceEnd(text: string, { from, until }: Span): number {
  * Scans the inside of a JSON string, and returns the position of the closing quote or of the first
  * invalid character. It stops at `until`, or after an escape that crosses `until`.
  */
-export function insideEnd(text: string, { from, until }: Span): number {
+export function stringContentEnd(text: string, { from, until }: Span): number {
   let at = from;
   let plain = 0;
   while (at < until) {
@@ -36,7 +36,7 @@ export function insideEnd(text: string, { from, until }: Span): number {
     } else if (!(code >= SPACE) || code === QUOTE) {
       // The closing quote, a control character, or the end of the text (where `code` is NaN).
       return at;
-    } else if (++plain < LONG_RUN) at++;
+    } else if (++plain < REGEXP_AFTER_CHARACTERS) at++;
     else {
       PLAIN_RUN.lastIndex = at;
       PLAIN_RUN.test(until < text.length ? text.slice(0, until) : text);
@@ -99,10 +99,10 @@ function isHexDigit(code: number): boolean {
 
 /**
  * Matches a run of string characters that need no escape. It is faster than the loop but takes time
- * to start, so it is used only after `LONG_RUN` such characters.
+ * to start, so it is used only after `REGEXP_AFTER_CHARACTERS` such characters.
  */
 const PLAIN_RUN = /[ !#-[\]-\uffff]*/y;
-const LONG_RUN = 16;
+const REGEXP_AFTER_CHARACTERS = 16;
 
 /** The bit that turns an ASCII capital letter into lower case. */
 const LOWER_CASE = 0x20;

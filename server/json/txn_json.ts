@@ -3,11 +3,16 @@
 import { unreachable } from "@raftkv/core";
 import type { KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";
 import { itemJson, leaseField } from "./kv_json.ts";
-import { type ChunkedText, enclosed, joined, type TextSteps } from "./chunked_text.ts";
+import {
+  type ChunkedText,
+  joinWithCommas,
+  type TextSteps,
+  withPrefixAndSuffix,
+} from "./chunked_text.ts";
 
 /** The response of `POST /v1/txn`: one element for each operation that was executed. */
 export function* txnJson({ succeeded, results, revision }: TxnResponse): TextSteps {
-  const responses = yield* joined(results, responseJson);
+  const responses = yield* joinWithCommas(results, responseJson);
   return `{"succeeded":${succeeded},"responses":[${responses}],"revision":${revision}}`;
 }
 
@@ -18,21 +23,21 @@ export function* deletedJson({ deleted, prevKvs }: DeleteResult, revision: numbe
 
 /** Writes the JSON member `prevKvs` with a leading comma; empty if the client did not ask for it. */
 function* prevKvsField(prevKvs: readonly KvRecord[] | undefined): TextSteps {
-  return prevKvs === undefined ? "" : `,"prevKvs":[${yield* joined(prevKvs, recordJson)}]`;
+  return prevKvs === undefined ? "" : `,"prevKvs":[${yield* joinWithCommas(prevKvs, recordJson)}]`;
 }
 
 /** Returns the JSON member `prevKv` with a leading comma; empty if the client did not ask for it. */
 export function prevKvField(prevKv: KvRecord | null | undefined): ChunkedText {
-  return prevKv === undefined ? "" : enclosed(recordJson(prevKv), [',"prevKv":', ""]);
+  return prevKv === undefined ? "" : withPrefixAndSuffix(recordJson(prevKv), [',"prevKv":', ""]);
 }
 
 function responseJson(result: OperationResult): ChunkedText {
   switch (result.kind) {
     case "get":
-      return enclosed(recordJson(result.record), ['{"get":{"kv":', "}}"]);
+      return withPrefixAndSuffix(recordJson(result.record), ['{"get":{"kv":', "}}"]);
     case "put":
-      return enclosed(prevKvField(result.prevKv), [
-        `{"put":{${writtenFields(result)}${leaseField(result.lease)}`,
+      return withPrefixAndSuffix(prevKvField(result.prevKv), [
+        `{"put":{${writtenRevisionFields(result)}${leaseField(result.lease)}`,
         "}}",
       ]);
     case "delete":
@@ -40,7 +45,7 @@ function responseJson(result: OperationResult): ChunkedText {
     case "range":
       return rangeJson(result);
     case "increment":
-      return `{"increment":{"value":"${result.value}",${writtenFields(result)}}}`;
+      return `{"increment":{"value":"${result.value}",${writtenRevisionFields(result)}}}`;
     case "commit":
       return nestedJson(result);
     default:
@@ -53,12 +58,12 @@ function* deleteJson({ deleted, prevKvs }: DeleteResult): TextSteps {
 }
 
 function* rangeJson({ records, count, more, keysOnly }: ResultOf<"range">): TextSteps {
-  const items = yield* joined(records, (record) => itemJson(record, { keysOnly }));
+  const items = yield* joinWithCommas(records, (record) => itemJson(record, { keysOnly }));
   return `{"range":{"items":[${items}],"count":${count},"more":${more}}}`;
 }
 
 function* nestedJson({ succeeded, results }: ResultOf<"commit">): TextSteps {
-  const responses = yield* joined(results, responseJson);
+  const responses = yield* joinWithCommas(results, responseJson);
   return `{"txn":{"succeeded":${succeeded},"responses":[${responses}]}}`;
 }
 
@@ -66,7 +71,7 @@ type ResultOf<Kind> = Extract<OperationResult, { readonly kind: Kind }>;
 type DeleteResult = ResultOf<"delete">;
 
 /** Returns the JSON members `createRevision`, `modRevision` and `version` of a written key. */
-export function writtenFields(written: {
+export function writtenRevisionFields(written: {
   readonly createRevision: number;
   readonly modRevision: number;
   readonly version: number;

@@ -50,7 +50,7 @@ export class AtomicWrites {
     // The session is opened in a single attempt with the default timeout. Unlike a retried write, a
     // second attempt would not share the log entry of the first, and so would lose its late result.
     const open = async () =>
-      (await this.#propose<SessionOpened>({ kind: "open_session" }, BY_NODE))
+      (await this.#propose<SessionOpened>({ kind: "open_session" }, NODE_AS_SENDER))
         .session;
     this.#sessions = new SessionPool(open, node.service.host.clock);
   }
@@ -70,11 +70,15 @@ export class AtomicWrites {
     if (this.#isDraining) throw new ApiError("stopping");
     this.#pending++;
     try {
-      await this.#admit(call, command, sendHead !== undefined && mayBeRefused(command));
+      await this.#checkBeforeProposal(
+        call,
+        command,
+        sendHead !== undefined && mayBeRefused(command),
+      );
       if (sendHead !== undefined) await this.#checkQuota(call, command);
       await sendHead?.();
       const result = await this.#proposeOrQueue(call, command)
-        .catch((thrown) => this.#explain(call, command, thrown));
+        .catch((thrown) => this.#rethrowWithDetails(call, command, thrown));
       this.#revision = Math.max(this.#revision, result.revision);
       return outputOf(result);
     } finally {
@@ -87,7 +91,7 @@ export class AtomicWrites {
    * it sends the response headers to its own client.
    */
   async dryRun(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
-    await this.#admit(call, command, mayBeRefused(command));
+    await this.#checkBeforeProposal(call, command, mayBeRefused(command));
     await this.#checkQuota(call, command);
   }
 
@@ -99,20 +103,25 @@ export class AtomicWrites {
 
   /**
    * Throws the failures of a write that can be foreseen, while the response can still carry their
-   * HTTP status. With `isTried`, it also checks the mutations against the current state.
+   * HTTP status. With `checksMutations`, it also checks the mutations against the current state.
    */
-  async #admit(call: DatabaseCall, command: AtomicWriteCommand, isTried: boolean): Promise<void> {
+  async #checkBeforeProposal(
+    call: DatabaseCall,
+    command: AtomicWriteCommand,
+    checksMutations: boolean,
+  ): Promise<void> {
     const { service, machine, outdatedFailure, isUpgrading } = this.#node;
     const { host: { clock }, guard, events } = service;
     // Waits for half of the timeout at most, so that the error reaches the client before its own
     // timer fires.
     const endMs = clock.nowMs() + Math.min(call.timeoutMs / 2, ATTEMPT_MS);
-    if (isTried) await events.reached(this.#revision, { waitMsMax: ATTEMPT_MS });
-    const faultOf = () => isTried ? machine.faultOf(command) : null;
-    const isDoubtful = !machine.isExtended || isUpgrading() || service.status().leaderId === null ||
+    if (checksMutations) await events.reached(this.#revision, { waitMsMax: ATTEMPT_MS });
+    const faultOf = () => checksMutations ? machine.faultOf(command) : null;
+    const needsConfirmingRead = !machine.isExtended || isUpgrading() ||
+      service.status().leaderId === null ||
       faultOf() !== null ||
       (guard.isEnforced && guard.check(call.caller, permissionsOf(command)) !== null);
-    if (!isDoubtful) return;
+    if (!needsConfirmingRead) return;
     const fault = await read(call, { needs: permissionsOf(command), respond: faultOf }).catch(
       (thrown) => {
         throw thrown instanceof ApiError
@@ -133,7 +142,7 @@ export class AtomicWrites {
     const { caller, connection, timeoutMs } = call;
     const propose = (timeoutMs: number) =>
       command.once === undefined
-        ? this.#proposeOnce({ caller, connection, timeoutMs }, command)
+        ? this.#proposeInSession({ caller, connection, timeoutMs }, command)
         : this.#propose<TxnResponse>(command, { caller, connection, timeoutMs });
     const sizeBytes = atomicWriteBytes(command);
     if (sizeBytes <= SMALL_BYTES) return await propose(timeoutMs);
@@ -142,7 +151,7 @@ export class AtomicWrites {
     if (
       !await this.#largeWrites.acquireWithin(sizeBytes, {
         clock,
-        waitMsMax: timeoutMs * WAIT_SHARE,
+        waitMsMax: timeoutMs * QUEUE_TIMEOUT_SHARE,
       })
     ) {
       throw new ApiError("overloaded");
@@ -173,7 +182,7 @@ export class AtomicWrites {
    * Proposes a write, and retries it under the same session and sequence number until there is a
    * result or the timeout expires.
    */
-  async #proposeOnce(
+  async #proposeInSession(
     sender: Sender,
     command: AtomicWriteCommand,
   ): Promise<TxnResponse> {
@@ -192,13 +201,15 @@ export class AtomicWrites {
           this.#sessions.onApplied(once);
           return result;
         } catch (thrown) {
-          if (!(thrown instanceof ApiError) || FAULTS.has(thrown.code)) throw thrown;
+          if (!(thrown instanceof ApiError) || MUTATION_FAILURE_CODES.has(thrown.code)) {
+            throw thrown;
+          }
           const { code, message, outcome } = thrown;
           isUnknown ||= once !== null && outcome === "unknown";
           const isSessionLost = code === "session_expired" || code === "idempotency_key_reused";
           if (isSessionLost && once !== null) this.#sessions.discard(once);
           if (isSessionLost) once = null;
-          const mayRepeat = isSessionLost ? !isUnknown : PASSING.has(code);
+          const mayRepeat = isSessionLost ? !isUnknown : TRANSIENT_FAILURE_CODES.has(code);
           if (!mayRepeat || clock.nowMs() >= endMs) {
             throw new ApiError(code, message, isUnknown ? "unknown" : "not_applied");
           }
@@ -230,8 +241,12 @@ export class AtomicWrites {
    * Rethrows the failure of a write. If the store has refused a mutation, it adds a detailed
    * message by checking the write again, since the applied result has only the code.
    */
-  async #explain(call: DatabaseCall, command: AtomicWriteCommand, thrown: unknown): Promise<never> {
-    if (!(thrown instanceof ApiError) || !FAULTS.has(thrown.code)) throw thrown;
+  async #rethrowWithDetails(
+    call: DatabaseCall,
+    command: AtomicWriteCommand,
+    thrown: unknown,
+  ): Promise<never> {
+    if (!(thrown instanceof ApiError) || !MUTATION_FAILURE_CODES.has(thrown.code)) throw thrown;
     const respond = () => this.#node.machine.faultOf(command);
     const fault = await read(call, { needs: permissionsOf(command), respond }).catch(() => null);
     const message = fault?.reason === thrown.code
@@ -257,8 +272,12 @@ function mayBeRefused({ mutations }: AtomicWriteCommand): boolean {
  * The codes with which the store refuses a mutation. The session caches such a result, so a retry
  * would get the same.
  */
-const FAULTS: ReadonlySet<string> = new Set(["not_an_integer", "out_of_range", "range_too_large"]);
-const PASSING: ReadonlySet<string> = new Set([
+const MUTATION_FAILURE_CODES: ReadonlySet<string> = new Set([
+  "not_an_integer",
+  "out_of_range",
+  "range_too_large",
+]);
+const TRANSIENT_FAILURE_CODES: ReadonlySet<string> = new Set([
   "no_leader",
   "leadership_lost",
   "timeout",
@@ -277,8 +296,8 @@ const SMALL_BYTES = 16_384;
  * The fraction of its timeout for which a large write may wait behind other large ones. A write
  * that starts later risks an unknown outcome.
  */
-const WAIT_SHARE = 2 / 3;
-const BY_NODE: Sender = {
+const QUEUE_TIMEOUT_SHARE = 2 / 3;
+const NODE_AS_SENDER: Sender = {
   caller: { ...ANONYMOUS, credential: VOUCHED.visitor },
   timeoutMs: TIMEOUT_MS_DEFAULT,
 };

@@ -64,7 +64,7 @@ export class Database {
   #wholeKeyOf(tuple: string): string {
     if (tuple.length > REQUEST_MAX.readKeyBytes) throw tooLong();
     const text = pathOfTuple(tuple);
-    if (text === null) throw noTuple();
+    if (text === null) throw invalidKeyEncoding();
     return this.#folder + text;
   }
 
@@ -75,7 +75,7 @@ export class Database {
     if (exact !== null) return this.#folder + exact as Key;
     const text = pathOfTuple(bound.slice(0, -1));
     const last = bound.at(-1);
-    if (text === null || (last !== "\0" && last !== "\xff")) throw noTuple();
+    if (text === null || (last !== "\0" && last !== "\xff")) throw invalidKeyEncoding();
     return this.#folder + text + (last === "\0" ? justAfter : "0") as Key;
   }
 }
@@ -84,7 +84,7 @@ function tooLong(): ApiError {
   return new ApiError("invalid_key", "A key is larger than 2,048 bytes.");
 }
 
-function noTuple(): ApiError {
+function invalidKeyEncoding(): ApiError {
   return new ApiError("invalid_key", "A key or cursor is not in the encoding of Deno KV.");
 }
 

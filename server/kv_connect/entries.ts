@@ -32,7 +32,7 @@ import { v8OfJson, v8OfLargeJson } from "./v8_of_json.ts";
  *   longer.
  * @throws {ApiError} if the value is malformed or too large
  */
-export function* storedOf(
+export function* toStoredValue(
   { data = NO_BYTES, encoding = 0 }: KvValue,
   { isOpaque }: { readonly isOpaque: boolean },
 ): Steps<EncodedValue> {
@@ -43,7 +43,7 @@ export function* storedOf(
   if (encoding !== ENCODING.v8 && encoding !== ENCODING.bytes) {
     throw new ApiError("invalid_body", "A value has no valid encoding.");
   }
-  const stored = (encoding === ENCODING.v8 && !isOpaque ? yield* readableOf(data) : null) ??
+  const stored = (encoding === ENCODING.v8 && !isOpaque ? yield* v8ToTextOrJson(data) : null) ??
     wrapOpaque(data, encoding);
   if (stored.value.length > LIMITS.valueBytesMax) throw new ApiError("value_too_large");
   return stored;
@@ -92,7 +92,7 @@ export function revisionOf(versionstamp: string): number {
  * Converts a V8-serialized value to text or JSON. Returns null if it would not convert back to the
  * same value, or would be too large.
  */
-function* readableOf(v8: Uint8Array): Steps<EncodedValue | null> {
+function* v8ToTextOrJson(v8: Uint8Array): Steps<EncodedValue | null> {
   const readable = yield* readableOfV8(v8);
   if (readable === null || readable.text.length > LIMITS.valueBytesMax) return null;
   const { encoding, text } = readable;

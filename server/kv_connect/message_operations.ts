@@ -4,14 +4,19 @@
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { ATOMIC_WRITE_OUTPUT } from "@raftkv/core/kv-connect";
 import * as z from "zod";
-import { refuse, rule, text, timeout } from "../operations/fields.ts";
+import { errorMessage, refuse, text, timeout } from "../operations/fields.ts";
 import { idempotencyKey, requestKeyOf } from "../operations/idempotency_key.ts";
 import { type MessageOperation, messageSchema } from "../operations/operation.ts";
 import type { ServiceResponse } from "../service/calls/service_call.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import { LINEARIZABLE } from "./call.ts";
 import type { Databases } from "./databases.ts";
-import { READ_MS, translateRead, translateWrite, WRITE_MS } from "./requests.ts";
+import {
+  READ_TIMEOUT_MS_DEFAULT,
+  translateRead,
+  translateWrite,
+  WRITE_TIMEOUT_MS_DEFAULT,
+} from "./requests.ts";
 import { beginRead } from "./snapshot_read.ts";
 
 /**
@@ -20,7 +25,7 @@ import { beginRead } from "./snapshot_read.ts";
  */
 const message: z.ZodType<Uint8Array> = z.custom<string | Uint8Array>(
   (given) => typeof given === "string" || given instanceof Uint8Array,
-  rule("must be a string"),
+  errorMessage("must be a string"),
 ).transform((given, context) => {
   if (typeof given !== "string") return given;
   let bytes: Uint8Array;
@@ -41,14 +46,16 @@ const WRITE = messageSchema("atomicWrite", { database: text, message, timeout, i
  * The result of a read whose response is too large for a message. Such a response needs reserved
  * memory and streaming, which only HTTP has.
  */
-const LARGE: ServiceResponse = { json: '{"isLarge":true}' };
+const TOO_LARGE_RESULT: ServiceResponse = { json: '{"isLarge":true}' };
 
 /** Returns the message operations for Deno KV: `snapshotRead` and `atomicWrite`. */
 export function denoKvOperations(
   { node, writes, databaseOf }: Databases,
 ): readonly MessageOperation[] {
   const parseRead: MessageOperation["parseCall"] = (fields) => {
-    const { database: name, message, timeout: timeoutMs = READ_MS } = READ.parse(fields);
+    const { database: name, message, timeout: timeoutMs = READ_TIMEOUT_MS_DEFAULT } = READ.parse(
+      fields,
+    );
     const database = databaseOf(name);
     const wanted = finishSteps(translateRead(database, message));
     return {
@@ -59,13 +66,13 @@ export function denoKvOperations(
       async respond(store, { caller }) {
         const call = { node, database, caller, timeoutMs, isDenoClient: false };
         const output = await beginRead(call, { store, wanted });
-        return output instanceof Uint8Array ? responseOf(output) : LARGE;
+        return output instanceof Uint8Array ? responseOf(output) : TOO_LARGE_RESULT;
       },
     };
   };
   const parseWrite: MessageOperation["parseCall"] = (fields, { connection }) => {
     const request = WRITE.parse(fields);
-    const { message, timeout: timeoutMs = WRITE_MS } = request;
+    const { message, timeout: timeoutMs = WRITE_TIMEOUT_MS_DEFAULT } = request;
     const database = databaseOf(request.database);
     return {
       kind: "node",

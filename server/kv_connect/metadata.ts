@@ -38,7 +38,7 @@ export async function metadataOf(
     databaseId: database.id,
     endpoints: [{ url: version === 1 ? absoluteUrl : relativeUrl, consistency: "strong" }],
     token,
-    expiresAt: new Date(node.service.host.clock.dateMs() + VALID_MS),
+    expiresAt: new Date(node.service.host.clock.dateMs() + METADATA_VALID_MS),
   });
 }
 
@@ -60,4 +60,4 @@ const BODY_BYTES_MAX = 16_384;
  * How long the metadata is valid. It is long enough for a client whose clock is hours ahead, which
  * would otherwise refresh the metadata continuously.
  */
-const VALID_MS = 86_400_000;
+const METADATA_VALID_MS = 86_400_000;

@@ -11,22 +11,22 @@ import {
 } from "@raftkv/core/kv-connect";
 import { type Steps, workOfBytes } from "../steps.ts";
 import type { Database } from "./database.ts";
-import { rangesOf, type WantedRange } from "./snapshot_read.ts";
+import { rangesOf, type RequestedRange } from "./snapshot_read.ts";
 import { commandOf } from "./write_command.ts";
 
 /** The default timeout of a read. It can be short, since a client retries a read. */
-export const READ_MS = 5_000;
+export const READ_TIMEOUT_MS_DEFAULT = 5_000;
 /**
  * The default timeout of a write. It is long, since an unknown outcome is a problem for the
  * client's program.
  */
-export const WRITE_MS = 30_000;
+export const WRITE_TIMEOUT_MS_DEFAULT = 30_000;
 
 /** Decodes a `SnapshotRead` message, and translates its ranges into ranges of the store. */
 export function* translateRead(
   database: Database,
   body: Uint8Array,
-): Steps<readonly WantedRange[]> {
+): Steps<readonly RequestedRange[]> {
   return yield* rangesOf({ database }, yield* parseMessage(SNAPSHOT_READ, body));
 }
 

@@ -22,7 +22,7 @@ import { runSteps, type Steps, workOfBytes } from "../steps.ts";
  * A range that a client wants to read, translated to store keys. It doubles as the `Permission`
  * that the read needs.
  */
-export interface WantedRange {
+export interface RequestedRange {
   readonly kind: "range";
   readonly mode: "read";
   readonly range: KeyRange;
@@ -37,8 +37,8 @@ export interface WantedRange {
 export function* rangesOf(
   { database }: Pick<DatabaseCall, "database">,
   { ranges = [] }: SnapshotRead,
-): Steps<readonly WantedRange[]> {
-  const wanted: WantedRange[] = [];
+): Steps<readonly RequestedRange[]> {
+  const wanted: RequestedRange[] = [];
   let entries = 0;
   for (const asked of ranges) {
     const { start = "", end = "", limit = 0, countOnly = false } = asked;
@@ -69,7 +69,7 @@ export interface LargeRead {
    * Returns the response as a stream of chunks. Each range is prefixed with its size, so the
    * response is encoded twice: once to measure it, and once to send it.
    */
-  pieces(): Promise<Pieces>;
+  chunks(): Promise<Pieces>;
 }
 
 /**
@@ -79,7 +79,7 @@ export interface LargeRead {
  */
 export function snapshotRead(
   call: DatabaseCall,
-  wanted: readonly WantedRange[],
+  wanted: readonly RequestedRange[],
 ): Promise<Uint8Array | LargeRead> {
   return read(call, { needs: wanted, respond: (store) => beginRead(call, { store, wanted }) });
 }
@@ -87,13 +87,13 @@ export function snapshotRead(
 /** Like `snapshotRead`, for a caller that has already passed the permission and consistency checks. */
 export function beginRead(
   call: DatabaseCall,
-  ranges: { readonly store: KvReader; readonly wanted: readonly WantedRange[] },
+  ranges: { readonly store: KvReader; readonly wanted: readonly RequestedRange[] },
 ): Promise<Uint8Array | LargeRead> {
   return new RangeReader(call, ranges).begin();
 }
 
 /** A store record, with its key in Deno KV's encoding. */
-interface Found {
+interface FoundEntry {
   readonly key: string;
   readonly record: KvRecord;
 }
@@ -106,7 +106,7 @@ class RangeReader implements LargeRead {
   sizeBytes = 0;
   valueBytesMax = 0;
   readonly #call: DatabaseCall;
-  readonly #wanted: readonly WantedRange[];
+  readonly #wanted: readonly RequestedRange[];
   #reader: KvReader;
   #view: KvReader | undefined;
   /**
@@ -117,7 +117,7 @@ class RangeReader implements LargeRead {
 
   constructor(
     call: DatabaseCall,
-    { store, wanted }: { readonly store: KvReader; readonly wanted: readonly WantedRange[] },
+    { store, wanted }: { readonly store: KvReader; readonly wanted: readonly RequestedRange[] },
   ) {
     this.#call = call;
     this.#wanted = wanted;
@@ -125,15 +125,15 @@ class RangeReader implements LargeRead {
   }
 
   begin(): Promise<Uint8Array | LargeRead> {
-    return this.#run(this.#survey());
+    return this.#run(this.#encodeIfSmall());
   }
 
   whole(): Promise<Uint8Array> {
     return this.#run(this.#encode(this.#wanted.map((each) => this.#find(each))));
   }
 
-  async pieces(): Promise<Pieces> {
-    return this.#encodeInPieces(await this.#run(this.#measure()));
+  async chunks(): Promise<Pieces> {
+    return this.#encodeInChunks(await this.#run(this.#measure()));
   }
 
   #run<Result>(steps: Steps<Result>): Promise<Result> {
@@ -150,11 +150,11 @@ class RangeReader implements LargeRead {
   };
 
   /** Finds the size of the response, and encodes it if it is small. */
-  *#survey(): Steps<Uint8Array | LargeRead> {
-    const ranges: Found[][] = [];
+  *#encodeIfSmall(): Steps<Uint8Array | LargeRead> {
+    const ranges: FoundEntry[][] = [];
     let valueBytes = 0;
     for (const wanted of this.#wanted) {
-      const kept: Found[] = [];
+      const kept: FoundEntry[] = [];
       ranges.push(kept);
       for (const found of this.#find(wanted)) {
         if (typeof found === "number") {
@@ -164,7 +164,7 @@ class RangeReader implements LargeRead {
         const { length } = found.record.value;
         valueBytes += length;
         this.valueBytesMax = Math.max(this.valueBytesMax, length);
-        this.sizeBytes += RECORD_BYTES + found.key.length + length;
+        this.sizeBytes += RECORD_OVERHEAD_BYTES + found.key.length + length;
         if (this.sizeBytes <= WINDOW_BYTES) kept.push(found);
       }
     }
@@ -179,7 +179,7 @@ class RangeReader implements LargeRead {
     return this;
   }
 
-  *#encode(records: readonly Iterable<Found | number>[]): Steps<Uint8Array> {
+  *#encode(records: readonly Iterable<FoundEntry | number>[]): Steps<Uint8Array> {
     const ranges: ReadRangeOutput[] = [];
     for (const [at, wanted] of this.#wanted.entries()) {
       const values: KvEntry[] = [];
@@ -209,33 +209,33 @@ class RangeReader implements LargeRead {
     return sizes;
   }
 
-  *#encodeInPieces(sizes: readonly number[]): Generator<Uint8Array | number> {
-    let piece = new ByteWriter();
+  *#encodeInChunks(sizes: readonly number[]): Generator<Uint8Array | number> {
+    let chunk = new ByteWriter();
     for (const [at, wanted] of this.#wanted.entries()) {
-      piece.u8(RANGE_TAG);
-      piece.varint(sizes[at]!);
+      chunk.u8(RANGE_TAG);
+      chunk.varint(sizes[at]!);
       for (const part of this.#partsOf(wanted)) {
         if (typeof part === "number") {
           yield part;
           continue;
         }
-        for (let start = 0; start < part.length; start += PIECE_BYTES) {
-          piece.raw(part.subarray(start, start + PIECE_BYTES));
-          if (piece.sizeBytes < PIECE_BYTES) continue;
-          yield piece.finish();
-          piece = new ByteWriter();
+        for (let start = 0; start < part.length; start += CHUNK_BYTES) {
+          chunk.raw(part.subarray(start, start + CHUNK_BYTES));
+          if (chunk.sizeBytes < CHUNK_BYTES) continue;
+          yield chunk.finish();
+          chunk = new ByteWriter();
         }
       }
     }
-    piece.raw(SNAPSHOT_READ_OUTPUT.encode(SUCCESS));
-    yield piece.finish();
+    chunk.raw(SNAPSHOT_READ_OUTPUT.encode(SUCCESS));
+    yield chunk.finish();
   }
 
   /**
    * Encodes a range entry by entry. This works because Protocol Buffers merges concatenated
    * messages into one.
    */
-  *#partsOf(wanted: WantedRange): Generator<Uint8Array | number> {
+  *#partsOf(wanted: RequestedRange): Generator<Uint8Array | number> {
     if (wanted.asked.countOnly === true) yield READ_RANGE_OUTPUT.encode(this.#countOf(wanted));
     for (const found of this.#find(wanted)) {
       if (typeof found === "number") yield found;
@@ -243,11 +243,11 @@ class RangeReader implements LargeRead {
     }
   }
 
-  #countOf({ range }: WantedRange): ReadRangeOutput {
+  #countOf({ range }: RequestedRange): ReadRangeOutput {
     return { count: range.start < range.end! ? this.#reader.count(range) : 0 };
   }
 
-  *#entryOf({ key, record }: Found, { asked }: WantedRange): Steps<KvEntry> {
+  *#entryOf({ key, record }: FoundEntry, { asked }: RequestedRange): Steps<KvEntry> {
     const entry = asked.keysOnly === true
       ? { key, versionstamp: versionstampOf(record.modRevision) }
       : yield* entryOf(key, record, this.#call);
@@ -256,7 +256,7 @@ class RangeReader implements LargeRead {
   }
 
   /** Yields the records of a range. In between it yields numbers: the work done, for the scheduler. */
-  *#find({ range: { start, end }, asked }: WantedRange): Generator<Found | number> {
+  *#find({ range: { start, end }, asked }: RequestedRange): Generator<FoundEntry | number> {
     const { database, node } = this.#call;
     const { limit = 0, reverse: descending = false, keysOnly = false, countOnly = false } = asked;
     if (countOnly) return;
@@ -273,7 +273,7 @@ class RangeReader implements LargeRead {
       const { records, next } = this.#reader.range(request);
       const expiries = records.map(({ lease }) => lease && node.machine.expireAtMs(lease));
       for (const [at, record] of records.entries()) {
-        yield workOfBytes(RECORD_BYTES + record.key.length);
+        yield workOfBytes(RECORD_OVERHEAD_BYTES + record.key.length);
         const key = database.tupleOf(record.key);
         if (key === null) continue;
         const { lease } = record;
@@ -294,8 +294,8 @@ const SUCCESS = { readIsStronglyConsistent: true, status: STATUS.success };
 /** The Protocol Buffers tag of the response's field `ranges`. */
 const RANGE_TAG = 0x0a;
 /** The overhead of a record besides its key and value, in estimates of size and work. */
-const RECORD_BYTES = 64;
+const RECORD_OVERHEAD_BYTES = 64;
 const PAGE_KEYS = 256;
 const PAGE_BYTES = 262_144;
-const PIECE_BYTES = WINDOW_BYTES / 4;
+const CHUNK_BYTES = WINDOW_BYTES / 4;
 const RESPONSE_BYTES_MAX = 134_217_728;

@@ -56,7 +56,7 @@ export async function openWatch(
           keysOnly: true,
         }).records;
         const name = `state ${isDenoClient} ${head?.modRevision} ${key}`;
-        return events.shared.run(name, stateOf(key, tuple, call));
+        return events.shared.run(name, encodeKeyState(key, tuple, call));
       }));
       // Many watches of a key may have waited for the same state.
       if (scheduler.isSpent) await scheduler.pause();
@@ -79,7 +79,7 @@ function frameOf(states: readonly Uint8Array[]): Uint8Array[] {
   return sizeBytes > COPIED_BYTES_MAX ? parts : [Buffer.concat(parts)];
 }
 
-function* stateOf(key: Key, tuple: string, call: DatabaseCall): Steps<Uint8Array> {
+function* encodeKeyState(key: Key, tuple: string, call: DatabaseCall): Steps<Uint8Array> {
   const record = call.node.machine.get(key);
   // Every key is marked as changed, since Deno's client treats an unmarked key as deleted.
   const entry = record === undefined ? {} : { entryIfChanged: yield* entryOf(tuple, record, call) };

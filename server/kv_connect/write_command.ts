@@ -19,7 +19,7 @@ import {
   RELATIONS,
 } from "@raftkv/core/kv-connect";
 import type { Database } from "./database.ts";
-import { revisionOf, storedOf, versionstampOf } from "./entries.ts";
+import { revisionOf, toStoredValue, versionstampOf } from "./entries.ts";
 import { type Steps, workOfBytes } from "../steps.ts";
 
 /**
@@ -40,13 +40,13 @@ export function* commandOf(
     yield workOfBytes(check.key?.length ?? 0);
     checked.push(checkOf(database, check));
   }
-  const roomBytes = CONTENT_BYTES_MAX - atomicWriteBytes({ checks: checked, mutations: [] });
+  const availableBytes = CONTENT_BYTES_MAX - atomicWriteBytes({ checks: checked, mutations: [] });
   const keys: Key[] = [];
   // If the write is too large, a second round stores the values in V8's format. That round reuses
   // the translated keys, and only copies the values.
   for (const isOpaque of [false, true]) {
     const changes: KeyMutation[] = [];
-    let leftBytes = roomBytes;
+    let leftBytes = availableBytes;
     for (let at = 0; at < mutations.length && leftBytes >= 0; at++) {
       const mutation = mutations[at]!;
       yield workOfBytes(mutation.key?.length ?? 0);
@@ -88,33 +88,33 @@ function keyOf(database: Database, mutation: Mutation): Key {
   return isPrefix ? database.prefixOf(tuple) : database.keyOf(tuple);
 }
 
-interface Form {
+interface ValueFormat {
   readonly isOpaque: boolean;
 }
 
-function* mutationOf(key: Key, mutation: Mutation, form: Form): Steps<KeyMutation> {
+function* mutationOf(key: Key, mutation: Mutation, form: ValueFormat): Steps<KeyMutation> {
   const { value = {}, expireAtMs = 0 } = mutation;
   const kind = kindOf(mutation);
   if (kind === "delete" || kind === "delete_prefix") return { kind, key };
   if (kind === "set" || kind === "set_versionstamped") {
     if (expireAtMs < -1) throw invalid("The expiry time is negative");
     const atMs = Math.min(Math.max(0, expireAtMs), Number.MAX_SAFE_INTEGER);
-    return { kind, key, value: yield* storedOf(value, form), expireAtMs: atMs };
+    return { kind, key, value: yield* toStoredValue(value, form), expireAtMs: atMs };
   }
   const { sumMin, sumMax, sumClamp: clamps = false } = mutation;
   return {
     kind,
     key,
-    operand: yield* storedOf(value, form),
+    operand: yield* toStoredValue(value, form),
     min: yield* boundOf(sumMin, form),
     max: yield* boundOf(sumMax, form),
     clamps,
   };
 }
 
-function* boundOf(data: Uint8Array | undefined, form: Form): Steps<EncodedValue | null> {
+function* boundOf(data: Uint8Array | undefined, form: ValueFormat): Steps<EncodedValue | null> {
   if (data === undefined || data.length === 0) return null;
-  return yield* storedOf({ data, encoding: ENCODING.v8 }, form);
+  return yield* toStoredValue({ data, encoding: ENCODING.v8 }, form);
 }
 
 function invalid(reason: string): ApiError {

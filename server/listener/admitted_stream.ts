@@ -13,7 +13,7 @@ import type { ByteStream } from "../host/host.ts";
  * Wraps an accepted connection so that each read passes admission control. At most one read waits
  * for admission, and further bytes stay in the socket.
  */
-export class AdmittedStream implements ByteStream {
+export class AdmissionControlledStream implements ByteStream {
   /** Whether the connection has become a link between peers. Its reads then skip admission control. */
   isPeer = false;
   readonly #raw: ByteStream;

@@ -146,7 +146,7 @@ export class Connections implements CoarseClock {
    * can deliver more than the limit between two ticks.
    */
   readonly onReceived = (sizeBytes: number): void => {
-    if ((this.#uncheckedBytes += sizeBytes) >= this.#heldBytesMax / 16) this.#limitHeld();
+    if ((this.#uncheckedBytes += sizeBytes) >= this.#heldBytesMax / 16) this.#enforceMemoryLimit();
   };
 
   /** Returns the connection outside the reserve that has waited longest for a request, if any waits. */
@@ -188,7 +188,7 @@ export class Connections implements CoarseClock {
     this.nowMs += Math.min(passedMs, 2 * this.#tickMs);
     this.dateText = dateTextOf(this.#host.clock);
     if (!this.#isExpiring) void this.#expireAll();
-    this.#limitHeld();
+    this.#enforceMemoryLimit();
   }
 
   /**
@@ -210,7 +210,7 @@ export class Connections implements CoarseClock {
    * If all connections together hold too much memory, disconnects those with the earliest
    * deadlines, which have stalled for longest.
    */
-  #limitHeld(): void {
+  #enforceMemoryLimit(): void {
     this.#uncheckedBytes = 0;
     const holding = [...this.#connections].filter(({ heldBytes }) => heldBytes > 0);
     let sumBytes = 0;

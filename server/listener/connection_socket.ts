@@ -5,7 +5,7 @@ import { Duplex } from "node:stream";
 import { freeBytes } from "@raftkv/core/internal";
 import { type Reservation, UNRESERVED_BYTES } from "../flow/mod.ts";
 import { type Connection, type ConnectionOptions, end, writeAll } from "./connection.ts";
-import { joinParts, runsToJoin } from "./joined_parts.ts";
+import { groupPartsForWrites, joinParts } from "./joined_parts.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
@@ -49,7 +49,7 @@ export class ConnectionSocket extends Duplex implements Connection {
   /** Stops counting the bytes of a ping or pong as part of an incomplete message. */
   onControlFrame(sizeBytes: number): void {
     this.heldBytes = Math.max(0, this.heldBytes - sizeBytes);
-    if (this.heldBytes <= SMALL_BYTES) this.deadlineMs = Infinity;
+    if (this.heldBytes <= NO_DEADLINE_BYTES_MAX) this.deadlineMs = Infinity;
   }
 
   expire(): void {
@@ -82,7 +82,7 @@ export class ConnectionSocket extends Duplex implements Connection {
   #countReceived(sizeBytes: number): void {
     if (this.#options === null) return;
     const { clock, limits, onReceived } = this.#options;
-    if ((this.heldBytes += sizeBytes) > SMALL_BYTES) {
+    if ((this.heldBytes += sizeBytes) > NO_DEADLINE_BYTES_MAX) {
       this.deadlineMs = Math.min(this.deadlineMs, clock.nowMs + limits.requestMsMax);
       onReceived?.(sizeBytes);
     }
@@ -101,7 +101,7 @@ export class ConnectionSocket extends Duplex implements Connection {
    * them costs more than a write.
    */
   async #writeParts(parts: readonly Uint8Array[]): Promise<void> {
-    for (const run of runsToJoin(parts)) {
+    for (const run of groupPartsForWrites(parts)) {
       if (run.length === 1) await writeAll(this.#stream, run[0]!);
       else await this.#writeJoined(run);
     }
@@ -126,4 +126,4 @@ export class ConnectionSocket extends Duplex implements Connection {
 type Done = (error?: Error | null) => void;
 
 /** An unfinished message up to this size has no deadline. */
-const SMALL_BYTES = 16_384;
+const NO_DEADLINE_BYTES_MAX = 16_384;

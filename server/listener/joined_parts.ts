@@ -18,7 +18,7 @@ export function sizeBytesOf(parts: readonly Uint8Array[]): number {
  * Groups consecutive parts so that each group has at most {@linkcode JOINED_BYTES_MAX}. A larger
  * part is a group of its own.
  */
-export function runsToJoin(parts: readonly Uint8Array[]): Uint8Array[][] {
+export function groupPartsForWrites(parts: readonly Uint8Array[]): Uint8Array[][] {
   const runs: Uint8Array[][] = [];
   let runBytes = Infinity;
   for (const part of parts) {
@@ -34,7 +34,7 @@ export function runsToJoin(parts: readonly Uint8Array[]): Uint8Array[][] {
 
 /** Concatenates parts into a new buffer, which the caller may free. */
 export function joinParts(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = joined.keep(joined.reserve(sizeBytesOf(parts)));
+  const whole = joinSlab.keep(joinSlab.reserve(sizeBytesOf(parts)));
   let at = 0;
   for (const part of parts) {
     whole.set(part, at);
@@ -43,15 +43,15 @@ export function joinParts(parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-const joined = new ByteSlab();
+const joinSlab = new ByteSlab();
 
 /**
  * Returns a writer with the same content that can take `moreBytes` more. If it replaces `writer`
  * with a larger one, it frees the old memory.
  */
-export function withRoom(writer: ByteWriter, moreBytes: number): ByteWriter {
+export function withCapacity(writer: ByteWriter, moreBytes: number): ByteWriter {
   const sizeBytes = writer.sizeBytes + moreBytes;
-  if (sizeBytes <= SMALL_BYTES) return writer;
+  if (sizeBytes <= SELF_GROWING_BYTES_MAX) return writer;
   const written = writer.peek(0);
   if (sizeBytes <= written.buffer.byteLength) return writer;
   const larger = new ByteWriter(transientBytes(2 * sizeBytes));
@@ -61,7 +61,7 @@ export function withRoom(writer: ByteWriter, moreBytes: number): ByteWriter {
 }
 
 /**
- * Up to this size, `withRoom` lets a `ByteWriter` grow by itself, in ordinary memory that is never
+ * Up to this size, `withCapacity` lets a `ByteWriter` grow by itself, in ordinary memory that is never
  * freed explicitly.
  */
-export const SMALL_BYTES = 16_384;
+export const SELF_GROWING_BYTES_MAX = 16_384;

@@ -43,15 +43,15 @@ import { PEER_PATH } from "@raftkv/transport";
 import { GrpcError, type GrpcHandler, type GrpcStream, refuseCall, STATUS } from "./grpc.ts";
 import { type Client, failureResponse, type HttpHandler, type HttpRequest } from "./message.ts";
 import type { ClientConnection } from "../monitor/client_monitor.ts";
-import { type Accepted, TlsServer } from "./tls_server.ts";
+import { type NegotiatedConnection, TlsServer } from "./tls_server.ts";
 import { TlsStream } from "./tls_stream.ts";
-import { AdmittedStream } from "./admitted_stream.ts";
+import { AdmissionControlledStream } from "./admitted_stream.ts";
 import { upgradeFailure } from "./websocket_upgrade.ts";
 import type { ByteStream, IncomingConnection, Port } from "../host/host.ts";
 import { Admission, type Admit } from "../flow/mod.ts";
 import { OpenFiles } from "./open_files.ts";
 import { PortReserve, RESERVE_CONNECTIONS } from "./port_reserve.ts";
-import { isOpenProbe, mayUseReserve } from "./urgent_paths.ts";
+import { isPublicProbePath, mayUseReserve } from "./urgent_paths.ts";
 import { sleep } from "../host/clock.ts";
 
 /**
@@ -77,7 +77,7 @@ class PortListener implements NodeListener {
   readonly #files: OpenFiles | null;
   readonly #reserve: PortReserve;
   /** The connections that have sent no request yet. */
-  readonly #newcomers = new WeakMap<Connection, Admitted>();
+  readonly #withoutRequest = new WeakMap<Connection, AdmittedConnection>();
   readonly #admission: Admission;
   /**
    * A separate admission queue for new TLS handshakes. If they shared the queue of socket reads,
@@ -128,12 +128,12 @@ class PortListener implements NodeListener {
         const source = { address: remoteAddress, credential: "" };
         const admit = (cost: number) => this.#admission.admit(source, cost);
         const incoming = {
-          stream: new AdmittedStream(stream, admit),
+          stream: new AdmissionControlledStream(stream, admit),
           remoteAddress,
           source,
           admit,
         };
-        if (this.#hasRoom() || this.#maybeMakeRoom()) void this.#open(incoming, false);
+        if (this.#isBelowLimits() || this.#maybeDisplaceIdle()) void this.#open(incoming, false);
         else if (this.#maybeAdmitToReserve(incoming)) void this.#open(incoming, true);
         else incoming.stream.close();
       } catch (error) {
@@ -146,7 +146,7 @@ class PortListener implements NodeListener {
   }
 
   /** Whether the limits allow one more connection. */
-  #hasRoom(): boolean {
+  #isBelowLimits(): boolean {
     const { nowMs } = this.#connections;
     const inReserve = this.#reserve.size;
     const size = this.#connections.size - this.#connections.sizeInReserve;
@@ -164,10 +164,10 @@ class PortListener implements NodeListener {
    * has not sent any request yet, it may be a peer's, and moves to the reserve where possible.
    * Returns whether a slot was freed.
    */
-  #maybeMakeRoom(): boolean {
+  #maybeDisplaceIdle(): boolean {
     const oldest = this.#connections.longestWaiting();
     if (oldest === undefined) return false;
-    const admitted = this.#newcomers.get(oldest);
+    const admitted = this.#withoutRequest.get(oldest);
     if (admitted !== undefined && this.#maybeAdmitToReserve(admitted.incoming)) {
       admitted.isInReserve = true;
       this.#connections.add(oldest, true);
@@ -183,7 +183,7 @@ class PortListener implements NodeListener {
     if (this.#refusals.isDue(this.#connections.nowMs)) this.#options.onRefusing?.(reason);
   }
 
-  async #open(incoming: Incoming, isInReserve: boolean): Promise<void> {
+  async #open(incoming: AcceptedConnection, isInReserve: boolean): Promise<void> {
     const { stream } = incoming;
     const admitted = { incoming, isInReserve };
     try {
@@ -203,7 +203,7 @@ class PortListener implements NodeListener {
    * Waits for the TLS handshake, if the client begins one. The timeout for request headers applies
    * to it.
    */
-  async #handshake(admitted: Admitted, tls: TlsServer): Promise<Accepted> {
+  async #handshake(admitted: AdmittedConnection, tls: TlsServer): Promise<NegotiatedConnection> {
     const { incoming, isInReserve } = admitted;
     const { nowMs } = this.#connections;
     const close = () => end(incoming.stream);
@@ -216,7 +216,7 @@ class PortListener implements NodeListener {
       terminate: close,
     };
     this.#connections.add(waiting, isInReserve);
-    this.#newcomers.set(waiting, admitted);
+    this.#withoutRequest.set(waiting, admitted);
     try {
       // The reserve offers no HTTP/2: a gRPC client that has negotiated it would not try another node.
       return await tls.accept(incoming.stream, {
@@ -228,7 +228,7 @@ class PortListener implements NodeListener {
     }
   }
 
-  async #serve(admitted: Admitted, accepted: Accepted): Promise<void> {
+  async #serve(admitted: AdmittedConnection, accepted: NegotiatedConnection): Promise<void> {
     const { host, limits, budget } = this.#options;
     const { stream: raw, remoteAddress: address, source, admit } = admitted.incoming;
     const { stream, isSecure, commonName = null, clientFailure, peerFailure } = accepted;
@@ -240,13 +240,13 @@ class PortListener implements NodeListener {
       return request;
     };
     const handle: HttpHandler = (request) => {
-      this.#newcomers.delete(connection);
+      this.#withoutRequest.delete(connection);
       if (admitted.isInReserve) {
-        if (!mayUseReserve(request.path)) throw NO_ROOM;
+        if (!mayUseReserve(request.path)) throw CONNECTION_LIMIT_ERROR;
         // It closes after this response.
         connection.close();
       }
-      return clientFailure === null || isOpenProbe(request.path)
+      return clientFailure === null || isPublicProbePath(request.path)
         ? this.#options.handle(identified(request))
         : failureResponse(clientFailure);
     };
@@ -263,7 +263,7 @@ class PortListener implements NodeListener {
     };
     const connection = new Http1Connection(stream, options);
     this.#connections.add(connection, admitted.isInReserve);
-    this.#newcomers.set(connection, admitted);
+    this.#withoutRequest.set(connection, admitted);
     this.clients.add(source);
     let isHandedOver = false;
     try {
@@ -296,7 +296,7 @@ class PortListener implements NodeListener {
 
   /** Returns the handler of one connection's gRPC calls; undefined if the node serves no gRPC. */
   #grpcHandlerOf(
-    { clientFailure }: Accepted,
+    { clientFailure }: NegotiatedConnection,
     identified: (call: GrpcStream) => GrpcStream,
   ): GrpcHandler | undefined {
     const { handleGrpc } = this.#options;
@@ -317,7 +317,10 @@ class PortListener implements NodeListener {
    * Hands a peer's connection to the WebSocket server. The peer transport has its own limits, so
    * with TLS it gets the socket of `node:tls` without a wrapper.
    */
-  #acceptPeer({ request, stream, received }: Upgrade, { incoming, isInReserve }: Admitted): void {
+  #acceptPeer(
+    { request, stream, received }: Upgrade,
+    { incoming, isInReserve }: AdmittedConnection,
+  ): void {
     const socket = stream instanceof TlsStream
       ? stream.handOver(received)
       : new ConnectionSocket(stream, received);
@@ -343,15 +346,15 @@ class PortListener implements NodeListener {
 }
 
 /** A connection that the operating system has accepted, before the connection limits are checked. */
-interface Incoming extends IncomingConnection {
-  readonly stream: AdmittedStream;
+interface AcceptedConnection extends IncomingConnection {
+  readonly stream: AdmissionControlledStream;
   readonly source: ClientConnection;
   readonly admit: Admit;
 }
 
 /** A connection that has passed the connection limits, or has entered the reserve. */
-interface Admitted {
-  readonly incoming: Incoming;
+interface AdmittedConnection {
+  readonly incoming: AcceptedConnection;
   /**
    * Whether it is in the port's reserve, and so is closed unless it turns out to be a peer's, a
    * health probe or an operator's request.
@@ -371,7 +374,7 @@ interface Upgrade {
  * Thrown to close a connection in the reserve without a response, so that its client tries another
  * node.
  */
-const NO_ROOM = new Error("The port has reached its connection limit");
+const CONNECTION_LIMIT_ERROR = new Error("The port has reached its connection limit");
 
 /** The pause after an error of `accept`, so that a lasting error causes no busy loop. */
 const ACCEPT_PAUSE_MS = 100;

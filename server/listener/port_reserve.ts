@@ -14,7 +14,7 @@ export const RESERVE_CONNECTIONS = 32;
  * How long a connection may stay in the reserve unless it is a peer's: enough for a handshake and a
  * health probe.
  */
-const STAY_MS_MAX = 5_000;
+const UNIDENTIFIED_MS_MAX = 5_000;
 
 /** The connections of the reserve, from their acceptance to their end. */
 export class PortReserve {
@@ -23,7 +23,7 @@ export class PortReserve {
    * The connections in the reserve that are not known to be peers, oldest first, each with the
    * timer that ends it.
    */
-  readonly #strangers = new Map<IncomingConnection, Timer>();
+  readonly #unidentified = new Map<IncomingConnection, Timer>();
   readonly #peers = new Set<IncomingConnection>();
 
   constructor(clock: Clock) {
@@ -31,7 +31,7 @@ export class PortReserve {
   }
 
   get size(): number {
-    return this.#strangers.size + this.#peers.size;
+    return this.#unidentified.size + this.#peers.size;
   }
 
   /**
@@ -44,7 +44,10 @@ export class PortReserve {
       if (displaced === undefined) return false;
       this.#end(displaced);
     }
-    this.#strangers.set(incoming, this.#clock.setTimer(STAY_MS_MAX, () => this.#end(incoming)));
+    this.#unidentified.set(
+      incoming,
+      this.#clock.setTimer(UNIDENTIFIED_MS_MAX, () => this.#end(incoming)),
+    );
     return true;
   }
 
@@ -59,8 +62,8 @@ export class PortReserve {
 
   /** Notes that a connection has ended, or has become a peer's. */
   onServed(incoming: IncomingConnection): void {
-    this.#strangers.get(incoming)?.cancel();
-    this.#strangers.delete(incoming);
+    this.#unidentified.get(incoming)?.cancel();
+    this.#unidentified.delete(incoming);
   }
 
   #end(incoming: IncomingConnection): void {
@@ -73,7 +76,7 @@ export class PortReserve {
    * of one host then displace each other, and not a peer on another host.
    */
   #oldestOfBusiestAddress(): IncomingConnection | undefined {
-    const groups = Map.groupBy(this.#strangers.keys(), ({ remoteAddress }) => remoteAddress);
+    const groups = Map.groupBy(this.#unidentified.keys(), ({ remoteAddress }) => remoteAddress);
     return [...groups.values()].sort((a, b) => b.length - a.length)[0]?.[0];
   }
 }

@@ -13,7 +13,7 @@ import { HANDSHAKE_RECORD, TlsStream } from "./tls_stream.ts";
 import type { ByteStream, Host } from "../host/host.ts";
 
 /** A connection after its TLS handshake, or one that uses no TLS. */
-export interface Accepted {
+export interface NegotiatedConnection {
   /** The connection's bytes, decrypted if it uses TLS. */
   readonly stream: ByteStream;
   /** Whether it uses TLS. */
@@ -52,7 +52,7 @@ export class TlsServer {
   async accept(
     raw: ByteStream,
     { offersHttp2, admit }: { readonly offersHttp2: boolean; readonly admit: Admit },
-  ): Promise<Accepted> {
+  ): Promise<NegotiatedConnection> {
     const { requiresTls, tlsMode } = this.#credentials;
     const first = await readByte(raw);
     if (first !== HANDSHAKE_RECORD) {
@@ -69,15 +69,18 @@ export class TlsServer {
     const secure = await stream.handshake(
       offersHttp2 ? options : { ...options, ALPNProtocols: ["http/1.1"] },
       Uint8Array.of(first, second),
-      (socket) => this.#alternativesTo(socket, certificates),
+      (socket) => this.#restartOptionsFor(socket, certificates),
     );
-    const connection: CertifiedConnection = { ...shownBy(secure), end: () => stream.abort() };
+    const connection: CertifiedConnection = {
+      ...presentedCertificateOf(secure),
+      end: () => stream.abort(),
+    };
     const decision = this.#clients.admit(connection);
     secure.once("close", () => this.#clients.forget(connection));
     const client = decision.kind === "accepted" ? decision : null;
     const fault = decision.kind === "refused" ? decision.reason : "The certificate names no host";
     const reason = secure.isSessionReused() ? `${fault}. ${RESUMED_ADVICE}` : fault;
-    const lacking = (what: string) => refusalOf(what, reason);
+    const lacking = (what: string) => missingCertificateError(what, reason);
     return {
       stream,
       isSecure: true,
@@ -98,8 +101,8 @@ export class TlsServer {
    * that session's TLS version, so the options force the other version. A 401 would not help, since
    * the client would already have a new ticket for the same certificate.
    */
-  #alternativesTo(socket: TLSSocket, certificates: Certificates): TLSSocketOptions[] {
-    const shown = shownBy(socket);
+  #restartOptionsFor(socket: TLSSocket, certificates: Certificates): TLSSocketOptions[] {
+    const shown = presentedCertificateOf(socket);
     if (!socket.isSessionReused() || shown.chain().length === 0) return [];
     if (this.#clients.judge(shown).kind === "accepted") return [];
     const otherVersion = socket.getProtocol() === "TLSv1.3" ? "TLSv1.2" : "TLSv1.3";
@@ -118,7 +121,7 @@ export class TlsServer {
 const RESUMED_ADVICE =
   "The TLS session was resumed: restart the client if it has a new certificate";
 
-function shownBy(socket: TLSSocket): Shown {
+function presentedCertificateOf(socket: TLSSocket): Shown {
   return { chain: () => peerChainOf(socket), role: { kind: "client" } };
 }
 
@@ -144,7 +147,7 @@ function withFirstByte(raw: ByteStream, byte: number): ByteStream {
   };
 }
 
-function refusalOf(what: string, fault: string): ApiError {
+function missingCertificateError(what: string, fault: string): ApiError {
   return new ApiError(
     "unauthenticated",
     `The connection needs ${what} that is valid and signed by the node's --tls-ca. ${fault}.`,

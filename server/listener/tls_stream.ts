@@ -25,16 +25,16 @@ import type { ByteStream } from "../host/host.ts";
  * which to restart it, to be tried in order; an empty list lets it go on. A handshake that cannot be
  * restarted, as after a HelloRetryRequest, fails unless the list is empty or includes its own options.
  */
-export type Review = (socket: TLSSocket) => TLSSocketOptions[];
+export type HandshakeCheck = (socket: TLSSocket) => TLSSocketOptions[];
 
 /**
  * The state of a TLS handshake that can still be restarted, because the server has sent nothing yet.
  */
-interface Opening {
+interface RestartableHandshake {
   /** The client's hello, as far as it has arrived. */
   readonly received: ByteWriter;
   /** Decides whether to restart the handshake; null once it has been called. */
-  review: Review | null;
+  check: HandshakeCheck | null;
   alternatives: TLSSocketOptions[];
 }
 
@@ -52,7 +52,7 @@ export class TlsStream implements ByteStream {
   #readBytes = 0;
   #socket: TLSSocket | null = null;
   /** What is needed to restart the handshake; null once the server has sent its first bytes. */
-  #opening: Opening | null = null;
+  #restartable: RestartableHandshake | null = null;
   /**
    * Returns whether a handshake that can no longer be restarted passes the check given to `handshake`.
    */
@@ -83,12 +83,12 @@ export class TlsStream implements ByteStream {
   async handshake(
     options: TLSSocketOptions,
     first: Uint8Array,
-    review: Review | null = null,
+    check: HandshakeCheck | null = null,
   ): Promise<TLSSocket> {
-    this.#opening = { received: new ByteWriter(), review, alternatives: [options] };
-    this.#remember(first);
+    this.#restartable = { received: new ByteWriter(), check, alternatives: [options] };
+    this.#saveHello(first);
     this.#mayGoOn = () => {
-      const alternatives = review?.(this.#socket!) ?? [];
+      const alternatives = check?.(this.#socket!) ?? [];
       return alternatives.length === 0 || alternatives.includes(options);
     };
     this.#maybeTryNext();
@@ -134,7 +134,7 @@ export class TlsStream implements ByteStream {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#opening = null;
+    this.#restartable = null;
     // The runtime never frees a socket that is destroyed before its start.
     if (this.#held === null) this.#destroySocket();
     end(this.#raw);
@@ -170,7 +170,7 @@ export class TlsStream implements ByteStream {
    * options. Returns false if there are none.
    */
   #maybeTryNext(): boolean {
-    const opening = this.#opening;
+    const opening = this.#restartable;
     const options = opening?.alternatives.shift();
     if (opening === null || options === undefined) return false;
     const replaced = [this.#socket, this.#wire];
@@ -208,8 +208,8 @@ export class TlsStream implements ByteStream {
       allowHalfOpen: true,
       read: () => {},
       write: (bytes, _encoding, onDone) => {
-        if (isCurrent() && this.#failsLateReview(bytes)) refuse();
-        if (!isCurrent() || this.#maybeWithdraw(bytes)) return onDone();
+        if (isCurrent() && this.#failsLateCheck(bytes)) refuse();
+        if (!isCurrent() || this.#maybeRestartHandshake(bytes)) return onDone();
         writeAll(this.#raw, bytes).then(() => {
           freeChunk(bytes);
           onDone();
@@ -219,7 +219,7 @@ export class TlsStream implements ByteStream {
     });
     const onBroken = () => {
       if (!isCurrent() || this.#maybeTryNext()) return;
-      if (this.#opening !== null) return refuse();
+      if (this.#restartable !== null) return refuse();
       isBroken = true;
       this.close();
     };
@@ -242,27 +242,27 @@ export class TlsStream implements ByteStream {
    * handshake asks for other options, it restarts the handshake with the next options, if there are
    * any. Returns whether it did, in which case the response must be dropped.
    */
-  #maybeWithdraw(response: Uint8Array): boolean {
-    const opening = this.#opening;
+  #maybeRestartHandshake(response: Uint8Array): boolean {
+    const opening = this.#restartable;
     if (opening === null) return false;
-    const { review } = opening;
-    opening.review = null;
-    if (response[0] === HANDSHAKE_RECORD) opening.alternatives = review?.(this.#socket!) ?? [];
+    const { check } = opening;
+    opening.check = null;
+    if (response[0] === HANDSHAKE_RECORD) opening.alternatives = check?.(this.#socket!) ?? [];
     if (this.#maybeTryNext()) return true;
-    this.#opening = null;
+    this.#restartable = null;
     return false;
   }
 
-  #failsLateReview(response: Uint8Array): boolean {
-    const isLate = this.#opening === null && !this.#isSecure;
+  #failsLateCheck(response: Uint8Array): boolean {
+    const isLate = this.#restartable === null && !this.#isSecure;
     return isLate && response[0] === HANDSHAKE_RECORD && !this.#mayGoOn();
   }
 
   /** Saves received bytes of the ClientHello, so that the handshake can be restarted. */
-  #remember(bytes: Uint8Array): void {
-    if (this.#opening === null) return;
-    const { received } = this.#opening;
-    if (received.sizeBytes + bytes.length > HELLO_BYTES_MAX) this.#opening = null;
+  #saveHello(bytes: Uint8Array): void {
+    if (this.#restartable === null) return;
+    const { received } = this.#restartable;
+    if (received.sizeBytes + bytes.length > HELLO_BYTES_MAX) this.#restartable = null;
     else received.raw(bytes);
   }
 
@@ -298,7 +298,7 @@ export class TlsStream implements ByteStream {
    * since the next read overwrites them.
    */
   #decrypt(bytes: Uint8Array): void {
-    this.#remember(bytes);
+    this.#saveHello(bytes);
     const wire = this.#wire!;
     const isTakenAtOnce = this.#isSecure && wire.readableFlowing && wire.readableLength === 0;
     // The socket copies what it consumes. `push` would also spend a tick on asking for more.

@@ -6,7 +6,7 @@
  * Whether a path is a health probe that needs neither TLS nor a certificate. Supervisors request
  * it, and it reveals nothing.
  */
-export function isOpenProbe(path: string): boolean {
+export function isPublicProbePath(path: string): boolean {
   return /^\/(?:livez|readyz)(?:\/[a-z_]+)?$/.test(path);
 }
 
@@ -15,12 +15,12 @@ export function isOpenProbe(path: string): boolean {
  * node, `raftkv status` and `raftkv top` use these paths.
  */
 export function mayUseReserve(path: string): boolean {
-  return isOpenProbe(path) ||
+  return isPublicProbePath(path) ||
     /^\/(?:health|metrics|cluster\/(?:members|status)|v1\/node\/clients)$/.test(path);
 }
 
 /** Whether a path is that of a probe or of the renewal of a lease. It may include a query string. */
-export function isUrgent(path: string): boolean {
+export function isUrgentPath(path: string): boolean {
   return PROBE.test(path) || RENEWAL.test(path);
 }
 
@@ -28,7 +28,7 @@ export function isUrgent(path: string): boolean {
  * Whether a path that is not urgent concerns a lease, as a grant or a revocation does. No renewal
  * may overtake such a request.
  */
-export function isOfLease(path: string): boolean {
+export function isLeasePath(path: string): boolean {
   return /^\/(?:v1\/leases|v3[a-z]*(?:\/kv)?\/lease\/|etcdserverpb\.Lease\/)/.test(path);
 }
 

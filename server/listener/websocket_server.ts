@@ -28,14 +28,14 @@ export class WebSocketServer {
 
   constructor(options: ListenerOptions) {
     this.#options = options;
-    const socketClass = webSocketClassOn(options.host.clock);
+    const socketClass = webSocketClassWithCloseTimeout(options.host.clock);
     this.#peers = serverOf(socketClass, FRAME_BYTES_MAX);
     this.#clients = serverOf(socketClass, LIMITS.requestBytesMax);
   }
 
   /** Completes the upgrade of a peer's request, which has passed `upgradeFailure`. */
   acceptPeer(request: HttpRequest, socket: Duplex): void {
-    this.#peers.handleUpgrade(incomingOf(request), socket, NO_BYTES, (webSocket) => {
+    this.#peers.handleUpgrade(upgradeRequestForWs(request), socket, NO_BYTES, (webSocket) => {
       const peer = peerSocketOfWs(webSocket, (onRead) => socket.on("data", onRead));
       this.#options.onPeerSocket(peer, request);
     });
@@ -44,15 +44,20 @@ export class WebSocketServer {
   /** Completes the upgrade of a client's request, which has passed `upgradeFailure`. */
   acceptClient(request: HttpRequest, socket: ConnectionSocket): void {
     const protocol = request.headers.has("sec-websocket-protocol") ? SUBPROTOCOL : undefined;
-    this.#clients.handleUpgrade(incomingOf(request, protocol), socket, NO_BYTES, (webSocket) => {
-      const onControlFrame = ({ length }: Uint8Array) =>
-        socket.onControlFrame(CONTROL_HEAD_BYTES + length);
-      webSocket.on("message", () => socket.onMessage());
-      webSocket.on("ping", onControlFrame);
-      webSocket.on("pong", onControlFrame);
-      this.#watchOver(webSocket);
-      this.#options.onClientSocket(clientSocketOf(webSocket), request);
-    });
+    this.#clients.handleUpgrade(
+      upgradeRequestForWs(request, protocol),
+      socket,
+      NO_BYTES,
+      (webSocket) => {
+        const onControlFrame = ({ length }: Uint8Array) =>
+          socket.onControlFrame(CONTROL_HEAD_BYTES + length);
+        webSocket.on("message", () => socket.onMessage());
+        webSocket.on("ping", onControlFrame);
+        webSocket.on("pong", onControlFrame);
+        this.#monitorWithPings(webSocket);
+        this.#options.onClientSocket(clientSocketOf(webSocket), request);
+      },
+    );
   }
 
   /** Stops pinging the clients. */
@@ -65,7 +70,7 @@ export class WebSocketServer {
    * Monitors a client with pings, and disconnects it if it stops responding, as after a crash of
    * its machine.
    */
-  #watchOver(webSocket: WebSocket): void {
+  #monitorWithPings(webSocket: WebSocket): void {
     this.#alive.set(webSocket, true);
     const isAlive = () => {
       if (this.#alive.has(webSocket)) this.#alive.set(webSocket, true);
@@ -76,10 +81,10 @@ export class WebSocketServer {
     webSocket.addEventListener("error", () => {});
     webSocket.on("close", () => this.#alive.delete(webSocket));
     const { host, limits } = this.#options;
-    this.#timer ??= repeat(host.clock, limits.idleMsMax / 2, () => this.#askAll());
+    this.#timer ??= repeat(host.clock, limits.idleMsMax / 2, () => this.#pingAll());
   }
 
-  #askAll(): void {
+  #pingAll(): void {
     for (const [webSocket, isAlive] of this.#alive) {
       if (!isAlive) {
         webSocket.terminate();
@@ -95,7 +100,7 @@ export class WebSocketServer {
  * Builds the minimal request that `ws` needs for an upgrade. For headers that are lists, it gets
  * only the item that the node has accepted, so it need not parse them again.
  */
-function incomingOf({ path, headers }: HttpRequest, protocol?: string): IncomingMessage {
+function upgradeRequestForWs({ path, headers }: HttpRequest, protocol?: string): IncomingMessage {
   return {
     method: "GET",
     url: path,
@@ -141,7 +146,7 @@ function clientSocketOf(webSocket: WebSocket): ClientSocket {
  * Returns a subclass of `WebSocket` that is terminated if closing takes longer than `CLOSE_MS_MAX`.
  * The `ws` package has its own timer for that, but it does not use the host's clock.
  */
-function webSocketClassOn(clock: Clock): typeof WebSocket {
+function webSocketClassWithCloseTimeout(clock: Clock): typeof WebSocket {
   return class extends WebSocket {
     override close(code?: number, reason?: string): void {
       if (this.readyState === WebSocket.OPEN) {

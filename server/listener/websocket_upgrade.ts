@@ -9,7 +9,7 @@ import { SUBPROTOCOL, WEBSOCKET_PATH } from "./client_socket.ts";
 /** Returns the reason for which a request for a WebSocket is refused; null if it is accepted. */
 export function upgradeFailure(
   { path, headers, failure }: Pick<HttpRequest, "path" | "headers" | "failure">,
-  origins: Origins = NONE,
+  origins: Origins = NO_ORIGINS,
 ): ApiError | null {
   if (failure !== null) return failure;
   // Browsers let any page open sockets to localhost, but always send an origin. Peers never do.
@@ -21,13 +21,13 @@ export function upgradeFailure(
       return origin !== undefined &&
           origins.policyFor(origin, headers.get("host") ?? null) === "foreign"
         ? forbidden(origin)
-        : handshakeFailure(headers) ?? offerFailure(headers.get("sec-websocket-protocol"));
+        : handshakeFailure(headers) ?? subprotocolFailure(headers.get("sec-websocket-protocol"));
     default:
       return new ApiError("route_not_found");
   }
 }
 
-const NONE = new Origins();
+const NO_ORIGINS = new Origins();
 
 /** Returns the failure of an invalid WebSocket handshake (RFC 6455, section 4.2.1), or null. */
 function handshakeFailure(headers: HttpRequest["headers"]): ApiError | null {
@@ -39,10 +39,12 @@ function handshakeFailure(headers: HttpRequest["headers"]): ApiError | null {
     : new ApiError("invalid_argument", "Sec-WebSocket-Key must be 16 bytes in base64.");
 }
 
-function offerFailure(offer: string | undefined): ApiError | null {
+function subprotocolFailure(offer: string | undefined): ApiError | null {
   if (offer === undefined) return null;
   const names = offer.split(",").map((name) => name.trim());
-  return names.includes(SUBPROTOCOL) ? null : new ApiError("invalid_argument", UNSPOKEN);
+  return names.includes(SUBPROTOCOL)
+    ? null
+    : new ApiError("invalid_argument", UNSUPPORTED_SUBPROTOCOL);
 }
 
-const UNSPOKEN = `None of the offered subprotocols is supported: Use ${SUBPROTOCOL}`;
+const UNSUPPORTED_SUBPROTOCOL = `None of the offered subprotocols is supported: Use ${SUBPROTOCOL}`;

@@ -14,25 +14,25 @@ import { authorJson, roleJson, tokenJson } from "../json/auth_json.ts";
 import {
   bound,
   type CallFields,
-  callOf,
+  callOptionsOf,
   choice,
+  errorMessage,
   flag,
   integer,
   key,
   refuse,
-  rule,
   text,
   timeout,
 } from "./fields.ts";
 import { messageSchema, operation, requestSchema } from "./operation.ts";
 import { readCall } from "./read.ts";
 import type { CallContext, ProposeCall, ServiceResponse } from "../service/calls/service_call.ts";
-import { joined, startText, type TextSteps } from "../json/chunked_text.ts";
+import { joinWithCommas, startText, type TextSteps } from "../json/chunked_text.ts";
 
-const TO_MANAGE: Permission = { kind: "right", right: "tokens" };
+const TOKENS_PERMISSION: Permission = { kind: "right", right: "tokens" };
 
 /** The permission to read the audit. */
-export const TO_AUDIT: Permission = { kind: "right", right: "audit" };
+export const AUDIT_PERMISSION: Permission = { kind: "right", right: "audit" };
 
 const PREFIXES_MAX = 64;
 const ROLES_MAX = 16;
@@ -49,7 +49,7 @@ const name = text.transform((given, context) =>
 );
 
 function listOf<T>(item: z.ZodType<T>, max: number) {
-  const list = rule(`must be a list of at most ${max} items`);
+  const list = errorMessage(`must be a list of at most ${max} items`);
   return z.array(item, list).max(max, list).transform((items) => [...new Set(items)]);
 }
 
@@ -72,10 +72,10 @@ export const configureAuth = operation("configureAuth", {
   failures: ["members_outdated"],
   call: ({ enabled = null, audit = null, ...request }) => ({
     ...changeCall({ kind: "settings", enabled, audit }, request),
-    confirmMs: callOf(request).timeoutMs,
+    confirmMs: callOptionsOf(request).timeoutMs,
     precheck: ({ service, caller }) => {
       const { guard } = service;
-      if (enabled === true && guard.checkAsIfEnforced(caller, [TO_MANAGE]) !== null) {
+      if (enabled === true && guard.checkAsIfEnforced(caller, [TOKENS_PERMISSION]) !== null) {
         const reason =
           'To avoid a lockout, enabling authentication requires a token with the right "tokens".';
         throw new ApiError("permission_denied", reason);
@@ -99,7 +99,7 @@ export const roles = operation("roles", {
   call: (request) =>
     readCall(
       request,
-      TO_MANAGE,
+      TOKENS_PERMISSION,
       (_, { service }) => ({
         json: startText(listJson("roles", [ROOT_ROLE, ...service.guard.auth.roles()], roleJson)),
       }),
@@ -124,7 +124,7 @@ export const putRole = operation("putRole", {
   failures: ["members_outdated", "auth_full"],
   call: ({ name, read = [], write = [], rights = [], ...request }) =>
     changeCall(
-      { kind: "put_role", role: { name: changeable(name), read, write, rights } },
+      { kind: "put_role", role: { name: requireMutableRole(name), read, write, rights } },
       request,
     ),
 });
@@ -133,7 +133,8 @@ export const putRole = operation("putRole", {
 export const deleteRole = operation("deleteRole", {
   fields: { name, timeout },
   failures: ["role_not_found", "members_outdated"],
-  call: (request) => changeCall({ kind: "delete_role", name: changeable(request.name) }, request),
+  call: (request) =>
+    changeCall({ kind: "delete_role", name: requireMutableRole(request.name) }, request),
 });
 
 /** Lists the tokens. */
@@ -142,14 +143,14 @@ export const tokens = operation("tokens", {
   call: (request) =>
     readCall(
       request,
-      TO_MANAGE,
+      TOKENS_PERMISSION,
       (_, { service }) => ({
         json: startText(listJson("tokens", service.guard.auth.tokens(), tokenJson)),
       }),
     ),
 });
 
-const NEW_TOKEN = {
+const NEW_TOKEN_FIELDS = {
   timeout,
   name: name.meta({ description: "The name of the token, which is not secret." }),
   roles: listOf(name, ROLES_MAX).meta({ description: "The names of its roles." }),
@@ -167,7 +168,7 @@ const NEW_TOKEN_FAILURES = [
 
 /** Creates a token. */
 export const createToken = operation("createToken", {
-  fields: NEW_TOKEN,
+  fields: NEW_TOKEN_FIELDS,
   failures: NEW_TOKEN_FAILURES,
   call: (request, { service: { host } }) => {
     const secret = newToken(host);
@@ -181,7 +182,7 @@ export const createToken = operation("createToken", {
  */
 export const bindCertificate = operation("bindCertificate", {
   fields: {
-    ...NEW_TOKEN,
+    ...NEW_TOKEN_FIELDS,
     commonName: text.optional().meta({
       description: "The common name (CN) of the certificates; by default the name of the token.",
     }),
@@ -210,7 +211,7 @@ export const lastChange = operation("lastChange", {
   fields: { key, timeout },
   failures: ["key_not_found"],
   call: (request) =>
-    readCall(request, TO_AUDIT, (reader, { service }) => {
+    readCall(request, AUDIT_PERMISSION, (reader, { service }) => {
       const { modRevision } = reader.get(request.key) ?? {};
       if (modRevision === undefined) throw new ApiError("key_not_found");
       const author = service.guard.auth.authorOf(request.key);
@@ -244,7 +245,7 @@ function changeCall(change: AuthChange, fields: CallFields, response: object = {
   return {
     kind: "propose",
     command: { kind: "auth", change },
-    ...callOf(fields),
+    ...callOptionsOf(fields),
     respond: ({ revision }) => ({ ...jsonResponse({ ...response, revision }), revision }),
   };
 }
@@ -268,10 +269,10 @@ function* listJson<Item>(
   items: readonly Item[],
   jsonOf: (item: Item) => object,
 ): TextSteps {
-  return `{"${name}":[${yield* joined(items, (item) => JSON.stringify(jsonOf(item)))}]}`;
+  return `{"${name}":[${yield* joinWithCommas(items, (item) => JSON.stringify(jsonOf(item)))}]}`;
 }
 
-function changeable(role: string): string {
+function requireMutableRole(role: string): string {
   if (role !== ROOT_ROLE.name) return role;
   throw new ApiError("invalid_argument", 'The role "root" cannot be changed.');
 }

@@ -11,7 +11,7 @@ import { execute } from "../service/calls/service_call.ts";
 export interface OnlineBackup {
   readonly header: BackupHeader;
   /** The bytes of the backup file, in chunks. */
-  readonly pieces: Iterator<Uint8Array> & Iterable<Uint8Array>;
+  readonly chunks: Iterator<Uint8Array> & Iterable<Uint8Array>;
   /**
    * Checks the caller's permission again. Returns the failure if it has been lost meanwhile, and
    * else null.
@@ -19,7 +19,7 @@ export interface OnlineBackup {
   readonly check: () => ApiError | null;
 }
 
-const NEEDS = { kind: "right", right: "snapshots" } as const;
+const BACKUP_PERMISSION = { kind: "right", right: "snapshots" } as const;
 
 /**
  * Checks the caller's permission, and captures the state for a backup.
@@ -34,7 +34,7 @@ export async function beginBackup(
   const isStale = options.consistency === "stale";
   const { result: { point: { last, configuration }, revision, slices } } = await execute(service, {
     kind: "node",
-    needs: NEEDS,
+    needs: BACKUP_PERMISSION,
     ...isStale ? {} : { confirmMs: options.timeoutMs },
     audited: { action: "backup" },
     respond: () => admin.capture(options),
@@ -47,7 +47,7 @@ export async function beginBackup(
   const header: BackupHeader = isStale ? { ...taken, isStale } : taken;
   return {
     header,
-    pieces: encodeBackup(header, slices),
-    check: () => service.guard.check(caller, [NEEDS]),
+    chunks: encodeBackup(header, slices),
+    check: () => service.guard.check(caller, [BACKUP_PERMISSION]),
   };
 }

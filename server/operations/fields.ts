@@ -21,7 +21,9 @@ const TTL_SECONDS_MAX: number = LIMITS.leaseTtlMsMax / 1_000;
  * Returns the zod option that sets a schema's error message: `text`, or "is missing" if the field
  * is absent.
  */
-export function rule(text: string): { readonly error: (issue: { input?: unknown }) => string } {
+export function errorMessage(
+  text: string,
+): { readonly error: (issue: { input?: unknown }) => string } {
   return { error: ({ input }) => input === undefined ? "is missing" : text };
 }
 
@@ -41,13 +43,13 @@ export function refuse(
 }
 
 /** Well-formed Unicode text. */
-export const text: z.ZodType<string, string> = z.string(rule("must be a string")).refine(
+export const text: z.ZodType<string, string> = z.string(errorMessage("must be a string")).refine(
   (value) => value.isWellFormed(),
-  rule("must be a string"),
+  errorMessage("must be a string"),
 );
 
 /** A key: from 1 to 2,048 bytes of UTF-8. */
-export const key: z.ZodType<Key, string> = z.string(rule("must be a string")).transform((
+export const key: z.ZodType<Key, string> = z.string(errorMessage("must be a string")).transform((
   value,
   context,
 ) => {
@@ -74,7 +76,9 @@ export function integer(
 ): z.ZodType<number> {
   // Every alternative gets the same message, since a union reports the error of the closest
   // alternative.
-  const whole = rule(`must be an integer from ${min} to ${max}${unit ? `, in ${unit}` : ""}`);
+  const whole = errorMessage(
+    `must be an integer from ${min} to ${max}${unit ? `, in ${unit}` : ""}`,
+  );
   const isWithin = (value: number) => Number.isSafeInteger(value) && value >= min && value <= max;
   const digits = z.string(whole).regex(/^\d{1,16}$/, whole).transform(Number)
     .refine(isWithin, whole);
@@ -96,15 +100,17 @@ export const int64: z.ZodType<bigint> = z.unknown().transform((given, context) =
 
 /** The schema of a boolean field. */
 export const flag: z.ZodType<boolean, boolean> = z.boolean(
-  rule("must be true or false, in lower case and without quotes"),
+  errorMessage("must be true or false, in lower case and without quotes"),
 );
 
 /** Creates the schema of one of several names. */
 export function choice<const Name extends string>(names: readonly Name[]): z.ZodType<Name> {
-  return z.enum(names, rule(`must be one of ${names.join(", ")}`)) as unknown as z.ZodType<Name>;
+  return z.enum(names, errorMessage(`must be one of ${names.join(", ")}`)) as unknown as z.ZodType<
+    Name
+  >;
 }
 
-const DURATION = rule("must be from 1ms to 60s, as in 500ms or 2s");
+const DURATION = errorMessage("must be from 1ms to 60s, as in 500ms or 2s");
 
 /** A duration from 1 ms to 60 s: a number of milliseconds, or a string such as `500ms` or `2s`. */
 export const duration: z.ZodType<number> = z.union([
@@ -143,22 +149,22 @@ const explain: z.ZodType<boolean | undefined> = z.union([
   z.boolean(),
   z.literal(1).transform(() => true),
   z.literal("1").transform(() => true),
-], rule("must be 1, true or false")).optional().meta({
+], errorMessage("must be 1, true or false")).optional().meta({
   description: "Whether the response includes timings.",
   override: { type: "boolean" },
 });
 
 /** The schemas of the fields that reads and writes share: `timeout` and `explain`. */
-export const CALL = { timeout, explain };
+export const CALL_FIELDS = { timeout, explain };
 
-/** The parsed values of the fields in `CALL`. */
+/** The parsed values of the fields in `CALL_FIELDS`. */
 export interface CallFields {
   readonly timeout?: number | undefined;
   readonly explain?: boolean | undefined;
 }
 
 /** Converts the fields `timeout` and `explain` into the options of a call, with their defaults. */
-export function callOf(
+export function callOptionsOf(
   { timeout, explain = false }: CallFields,
 ): Required<Pick<CallOptions, "timeoutMs" | "explain">> {
   return { timeoutMs: timeout ?? TIMEOUT_MS_DEFAULT, explain };

@@ -23,7 +23,7 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
   (given, context): RequestKey => {
     const quoted = /^"((?:[^"\\]|\\["\\])*)"$/.exec(given)?.[1];
     const name = quoted?.replace(/\\(.)/g, "$1") ?? given;
-    if (quoted === undefined && OF_SESSION.test(name)) {
+    if (quoted === undefined && SESSION_REF_PREFIX.test(name)) {
       return sessionRefOf(name) ??
         refuse(context, "must have the form session/sequence", { code: "invalid_session" });
     }
@@ -61,4 +61,4 @@ function sessionRefOf(name: string): SessionRef | null {
 }
 
 const NONE = {};
-const OF_SESSION = /^-?\d*\//;
+const SESSION_REF_PREFIX = /^-?\d*\//;

@@ -24,14 +24,14 @@ import {
   type Accepted,
   type ProposeCall,
   type ServiceResponse,
-  unexpected,
+  throwUnexpectedResult,
 } from "../service/calls/service_call.ts";
-import { bound, type CallFields, callOf, refuse, rule } from "./fields.ts";
+import { bound, type CallFields, callOptionsOf, errorMessage, refuse } from "./fields.ts";
 import { requestKeyOf } from "./idempotency_key.ts";
 import type { Parsed } from "./operation.ts";
 
 /** The fields of a range. */
-export const RANGE = {
+export const RANGE_FIELDS = {
   prefix: bound.optional().meta({ description: "The prefix of the keys, compared by bytes." }),
   start: bound.optional().meta({ description: "The first key of the range." }),
   end: bound.optional().meta({
@@ -40,7 +40,7 @@ export const RANGE = {
 };
 
 /** The parsed values of `prefix`, `start` and `end`. */
-export type RangeFields = Parsed<typeof RANGE>;
+export type RangeFields = Parsed<typeof RANGE_FIELDS>;
 
 /**
  * Returns the range of a `prefix`, or of `start` and `end`: all keys if none is given.
@@ -60,7 +60,7 @@ export function rangeOf({ prefix, start, end }: RangeFields): KeyRange {
 type Revisions = "*" | readonly number[];
 
 const TAGS_MAX = 64;
-const TAGS = rule(`must be * or revisions in quotes, ${TAGS_MAX} at most`);
+const ENTITY_TAGS_ERROR = errorMessage(`must be * or revisions in quotes, ${TAGS_MAX} at most`);
 
 /**
  * Creates the schema of a condition: `*` or revisions, over HTTP as entity tags (RFC 9110, §8.8.3).
@@ -70,12 +70,14 @@ const TAGS = rule(`must be * or revisions in quotes, ${TAGS_MAX} at most`);
  */
 function entityTags({ takesWeak }: { readonly takesWeak: boolean }) {
   return z.union([
-    z.literal("*", TAGS),
-    z.int(TAGS).min(1, TAGS).transform((revision): Revisions => [revision]),
-    z.string(TAGS).transform((text, context): Revisions =>
-      revisionsIn(text, takesWeak) ?? refuse(context, TAGS.error({ input: text }))
+    z.literal("*", ENTITY_TAGS_ERROR),
+    z.int(ENTITY_TAGS_ERROR).min(1, ENTITY_TAGS_ERROR).transform((
+      revision,
+    ): Revisions => [revision]),
+    z.string(ENTITY_TAGS_ERROR).transform((text, context): Revisions =>
+      revisionsIn(text, takesWeak) ?? refuse(context, ENTITY_TAGS_ERROR.error({ input: text }))
     ),
-  ], TAGS).optional();
+  ], ENTITY_TAGS_ERROR).optional();
 }
 
 /** Parses a list of entity tags; null if it is malformed or too long. */
@@ -184,7 +186,7 @@ export function onlyResult<Kind extends OperationResult["kind"]>(
     const failure = new ApiError("precondition_failed", found);
     throw committed.replayed === true ? new ReplayedFailure(failure) : failure;
   }
-  return result !== undefined && isOf(result, kind) ? result : unexpected(committed);
+  return result !== undefined && isOf(result, kind) ? result : throwUnexpectedResult(committed);
 }
 
 function proposeCall(
@@ -192,9 +194,9 @@ function proposeCall(
   fields: CallFields,
   respond: (committed: TxnResponse) => ServiceResponse,
 ): ProposeCall {
-  const { timeoutMs, explain } = callOf(fields);
+  const { timeoutMs, explain } = callOptionsOf(fields);
   const onAccepted = (accepted: Accepted) =>
-    accepted.kind === "committed" ? respond(accepted) : unexpected(accepted);
+    accepted.kind === "committed" ? respond(accepted) : throwUnexpectedResult(accepted);
   return { kind: "propose", command, timeoutMs, explain, respond: onAccepted };
 }
 

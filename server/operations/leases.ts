@@ -9,12 +9,20 @@ import {
   type Accepted,
   type ProposeCall,
   type ServiceResponse,
-  unexpected,
+  throwUnexpectedResult,
 } from "../service/calls/service_call.ts";
-import { CALL, type CallFields, callOf, integer, leaseId, refuse, ttlSeconds } from "./fields.ts";
+import {
+  CALL_FIELDS,
+  type CallFields,
+  callOptionsOf,
+  integer,
+  leaseId,
+  refuse,
+  ttlSeconds,
+} from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";
-import { READ, readCall, toRead } from "./read.ts";
+import { rangeReadPermission, READ_FIELDS, readCall } from "./read.ts";
 import { rangeOf } from "./keys.ts";
 
 /** The schema of the id of an existing lease. A malformed id fails with `lease_not_found`. */
@@ -30,7 +38,7 @@ const lease: z.ZodType<number> = z.unknown().transform((given, context) => {
 /** Grants a lease. */
 export const leaseGrant = operation("leaseGrant", {
   fields: {
-    ...CALL,
+    ...CALL_FIELDS,
     idempotencyKey,
     ttl: ttlSeconds.meta({ description: "The time to live, in seconds." }),
     lease: leaseId.optional().meta({
@@ -52,7 +60,7 @@ export const leaseGrant = operation("leaseGrant", {
 
 /** Renews a lease for its whole time to live. */
 export const leaseKeepAlive = operation("leaseKeepAlive", {
-  fields: { lease, ...CALL, idempotencyKey },
+  fields: { lease, ...CALL_FIELDS, idempotencyKey },
   failures: ["lease_not_found"],
   call: (request) => {
     const { lease } = request;
@@ -62,7 +70,7 @@ export const leaseKeepAlive = operation("leaseKeepAlive", {
 
 /** Revokes a lease and deletes its keys. */
 export const leaseRevoke = operation("leaseRevoke", {
-  fields: { lease, ...CALL, idempotencyKey },
+  fields: { lease, ...CALL_FIELDS, idempotencyKey },
   failures: ["lease_not_found"],
   call: (request) => {
     const { lease } = request;
@@ -72,7 +80,7 @@ export const leaseRevoke = operation("leaseRevoke", {
 
 /** Returns the remaining time of a lease, and its keys. */
 export const leaseTimeToLive = operation("leaseTimeToLive", {
-  fields: { lease, ...READ },
+  fields: { lease, ...READ_FIELDS },
   failures: ["lease_not_found"],
   call: (request) =>
     readCall(
@@ -99,11 +107,11 @@ export const leases = operation("leases", {
     limit: integer(1, LIMITS.listItemsMax).optional().meta({
       description: "The maximum number of ids, from 1 to 1,000; by default 100.",
     }),
-    ...READ,
+    ...READ_FIELDS,
   },
   call: (request) => {
     const { after = 0, limit = LIMITS.listItemsDefault } = request;
-    return readCall(request, toRead(rangeOf({})), (reader) => {
+    return readCall(request, rangeReadPermission(rangeOf({})), (reader) => {
       const ids = reader.leaseIds(after, limit + 1);
       const { revision } = reader;
       const response = {
@@ -117,7 +125,7 @@ export const leases = operation("leases", {
 });
 
 function leaseCall(command: LeaseCommand, call: CallFields): ProposeCall {
-  return { kind: "propose", command, ...callOf(call), respond: leaseResponse };
+  return { kind: "propose", command, ...callOptionsOf(call), respond: leaseResponse };
 }
 
 function leaseResponse(accepted: Accepted): ServiceResponse {
@@ -133,7 +141,7 @@ function leaseResponse(accepted: Accepted): ServiceResponse {
       return writeResponse(accepted, JSON.stringify({ lease: `${lease}`, deleted, revision }));
     }
     default:
-      return unexpected(accepted);
+      return throwUnexpectedResult(accepted);
   }
 }
 

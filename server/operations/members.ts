@@ -22,7 +22,7 @@ import {
   type ServingNode,
   TIMEOUT_MS_DEFAULT,
 } from "../service/services.ts";
-import { consistency, flag, integer, refuse, rule, text, timeout } from "./fields.ts";
+import { consistency, errorMessage, flag, integer, refuse, text, timeout } from "./fields.ts";
 import { clusterOperation, type Parsed } from "./operation.ts";
 import type { ClusterCall } from "../service/calls/service_call.ts";
 import type { Host } from "../host/host.ts";
@@ -38,7 +38,7 @@ const member: z.ZodType<NodeId, string> = text.transform((value, context) =>
 
 const name = member.refine(
   ({ length }) => length <= NAME_LENGTH_MAX,
-  rule(`must have at most ${NAME_LENGTH_MAX} characters`),
+  errorMessage(`must have at most ${NAME_LENGTH_MAX} characters`),
 ).meta({ description: "The name of a member.", override: { type: "string" } });
 
 const url: z.ZodType<string, string> = text.transform((value, context) => {
@@ -51,7 +51,7 @@ const url: z.ZodType<string, string> = text.transform((value, context) => {
 });
 
 const run = text
-  .refine((value) => /^[\da-f]{32}$/.test(value), rule("must be 32 hex digits"))
+  .refine((value) => /^[\da-f]{32}$/.test(value), errorMessage("must be 32 hex digits"))
   .meta({
     description: "The id of the node's process, which must answer at the URL.",
     override: { type: "string" },
@@ -59,12 +59,13 @@ const run = text
 
 function listOf<T extends z.ZodType>(item: T, description: string) {
   const expected = `must be a list of at most ${LIST_MAX}`;
-  return z.array(item, rule(expected)).max(LIST_MAX, rule(expected)).optional().meta({
-    description,
-  });
+  return z.array(item, errorMessage(expected)).max(LIST_MAX, errorMessage(expected)).optional()
+    .meta({
+      description,
+    });
 }
 
-const memberUrl = z.strictObject({ id: member, url }, rule("must be an object"));
+const memberUrl = z.strictObject({ id: member, url }, errorMessage("must be an object"));
 
 /** Lists the members. */
 export const members = clusterOperation("members", {
@@ -89,7 +90,7 @@ const CHANGE_FIELDS = {
       voter: flag.optional().meta({
         description: "Whether the node becomes a voter once it has caught up; by default true.",
       }),
-    }, rule("must be an object")),
+    }, errorMessage("must be an object")),
     "Nodes that join as learners. Each becomes a voter once it has caught up, unless `voter` is false.",
   ),
   replace: listOf(
@@ -100,7 +101,10 @@ const CHANGE_FIELDS = {
   promote: listOf(member, "Learners that become voters."),
   move: listOf(memberUrl, "Members with a new URL."),
   heal: z
-    .strictObject({ url, name: name.optional(), run: run.optional() }, rule("must be an object"))
+    .strictObject(
+      { url, name: name.optional(), run: run.optional() },
+      errorMessage("must be an object"),
+    )
     .optional()
     .meta({ description: "A node that lost its data directory, and replaces its former self." }),
   expectedIndex: integer(0).optional().meta({
@@ -151,7 +155,7 @@ function changeCall(
   if (heal !== undefined && (named.length + add.length > 0 || expectedIndex !== null)) {
     throw new ApiError("invalid_body", "The field heal allows no other field.");
   }
-  checkOnce(named);
+  checkNoDuplicateMembers(named);
   const change: MembershipChange = {
     add: joining.map((node) => ({ id: randomNodeId(services.service.host), ...node })),
     remove,
@@ -164,7 +168,10 @@ function changeCall(
     confirmMs: timeoutMs,
     audited: { action: "change_members", ...heal === undefined ? change : { heal } },
     respond: async (service) => {
-      const request = withLearnersReplaced(withIds(change, service), { service, expectedIndex });
+      const request = withLearnersReplaced(resolveMemberNames(change, service), {
+        service,
+        expectedIndex,
+      });
       const membership = heal === undefined
         ? await services.admin.changeMembership(request, { timeoutMs })
         : await healMember(services, { ...heal, timeoutMs });
@@ -214,7 +221,7 @@ async function healMember(
     readonly timeoutMs: number;
   },
 ): Promise<Membership> {
-  if (run !== undefined) await checkReached(admin, { url, run, timeoutMs });
+  if (run !== undefined) await checkUrlReachesProcess(admin, { url, run, timeoutMs });
   const { configuration, index } = service.membership();
   const former = configuration.members.find((member) => member.url === url)?.id;
   const name = given ?? nameOf(former ?? randomNodeId(service.host)).slice(0, NAME_LENGTH_MAX);
@@ -235,7 +242,7 @@ async function healMember(
  * Throws unless the URL leads to the very process that asks to heal, which `run` identifies. Otherwise
  * its request would remove the learners at that URL, among them a node that really is healing.
  */
-async function checkReached(
+async function checkUrlReachesProcess(
   admin: AdminService,
   { url, run, timeoutMs }: {
     readonly url: string;
@@ -256,7 +263,7 @@ async function checkReached(
 }
 
 /** Resolves the member names in a change to member ids. */
-function withIds(
+function resolveMemberNames(
   { add, remove, promote, move }: MembershipChange,
   service: ServingNode,
 ): MembershipChange {
@@ -308,7 +315,7 @@ function randomNodeId({ randomBytes }: Host): NodeId {
 const NODE_ID_BYTES = 8;
 
 /** Refuses a change that names a member twice, which could contradict itself. */
-function checkOnce(named: readonly NodeId[]): void {
+function checkNoDuplicateMembers(named: readonly NodeId[]): void {
   const twice = named.find((id, at) => named.indexOf(id) < at);
   if (twice === undefined) return;
   throw new ApiError("invalid_body", `The body names member ${twice} twice.`);

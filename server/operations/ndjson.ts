@@ -59,7 +59,7 @@ function* slicesOf({ view, range }: RangeView): Generator<RangePage> {
 }
 
 /** Counts the keys of a range at a past revision, in steps. */
-export function* countAt({ view, range }: RangeView): Steps<number> {
+export function* countAtRevision({ view, range }: RangeView): Steps<number> {
   let count = 0;
   const keys = { ...range, keysOnly: true, limit: Infinity };
   for (const records of recordsOf({ view, range: keys })) {

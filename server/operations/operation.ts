@@ -179,7 +179,7 @@ function schemaOf<Own extends Fields>(
 ): RequestSchema<Parsed<Own>> {
   const { takesBytes = false, condition = "The request takes no condition.", failures = [] } =
     rules;
-  const derived = derivedFrom(groups);
+  const derived = fieldLookupsOf(groups);
   // Every WebSocket message may have these fields, which the connection reads itself.
   const own = {
     id: z.unknown().optional(),
@@ -198,14 +198,14 @@ function schemaOf<Own extends Fields>(
 }
 
 /** Returns a copy of an operation's schema in which the path parameters are query parameters. */
-export function byQuery<Schema extends RequestSchema>(whole: Schema): Schema {
+export function withPathFieldsInQuery<Schema extends RequestSchema>(whole: Schema): Schema {
   const { path, query, header, body } = whole.groups;
   const groups = { path: {}, query: { ...path, ...query }, header, body };
-  return { ...whole, name: `${whole.name}ByQuery`, ...derivedFrom(groups) };
+  return { ...whole, name: `${whole.name}ByQuery`, ...fieldLookupsOf(groups) };
 }
 
 /** Precomputes the lookup tables for a schema's fields, so that requests need not. */
-function derivedFrom(groups: FieldGroups) {
+function fieldLookupsOf(groups: FieldGroups) {
   return {
     groups,
     locations: locationsOf(groups),
@@ -242,8 +242,8 @@ function failureOfIssue(
     const unknown = quote(String(issue.keys[0]));
     return new ApiError("invalid_body", `${whole} has an unknown field: ${unknown}.`);
   }
-  const code = codeOf(issue) ?? CODES[location];
-  const what = issue.path.length === 0 ? "The request" : `The ${NOUNS[location]} `;
+  const code = codeOf(issue) ?? FAILURE_CODE_BY_LOCATION[location];
+  const what = issue.path.length === 0 ? "The request" : `The ${FIELD_NOUN_BY_LOCATION[location]} `;
   const isMissing = issue.code === "invalid_type" && issue.expected === "nonoptional";
   const text = isMissing ? "is missing" : issue.message;
   const where = location === "header" ? headerName(String(top)) : pathText(issue.path);
@@ -265,14 +265,14 @@ export function quote(text: string): string {
   return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 }
 
-const CODES: Readonly<Record<FieldLocation, FailureCode>> = {
+const FAILURE_CODE_BY_LOCATION: Readonly<Record<FieldLocation, FailureCode>> = {
   path: "invalid_key",
   query: "invalid_argument",
   header: "invalid_argument",
   body: "invalid_body",
 };
 
-const NOUNS: Readonly<Record<FieldLocation, string>> = {
+const FIELD_NOUN_BY_LOCATION: Readonly<Record<FieldLocation, string>> = {
   path: "parameter",
   query: "parameter",
   header: "header",

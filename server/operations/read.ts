@@ -12,15 +12,15 @@ import {
   type Permission,
   type RangeRequest,
 } from "@raftkv/core/kv";
-import { getJson, listJson, listParts } from "../json/kv_json.ts";
+import { getResponseJson, listJson, listParts } from "../json/kv_json.ts";
 import type { ReadConsistency } from "../service/services.ts";
-import { countAt, type RangeView, recordsOf } from "./ndjson.ts";
+import { countAtRevision, type RangeView, recordsOf } from "./ndjson.ts";
 import { decodePageCursor, encodePageCursor } from "./page_cursor.ts";
 import { startText } from "../json/chunked_text.ts";
 import type { ReadCall, ServiceResponse } from "../service/calls/service_call.ts";
 import {
-  CALL,
-  callOf,
+  CALL_FIELDS,
+  callOptionsOf,
   choice,
   consistency,
   flag,
@@ -31,16 +31,16 @@ import {
   revision,
   text,
 } from "./fields.ts";
-import { RANGE, rangeOf } from "./keys.ts";
+import { RANGE_FIELDS, rangeOf } from "./keys.ts";
 import { operation, type Parsed } from "./operation.ts";
 import type { Scheduler } from "../scheduler.ts";
 import { runSteps } from "../steps.ts";
 
 /** The consistency and timeout of a read. */
-export type ReadFields = Partial<Parsed<typeof READ>>;
+export type ReadFields = Partial<Parsed<typeof READ_FIELDS>>;
 
 /** The fields of every read. */
-export const READ = { consistency, maxStaleness, minRevision, ...CALL };
+export const READ_FIELDS = { consistency, maxStaleness, minRevision, ...CALL_FIELDS };
 
 /**
  * Creates the call for a read of the store, with the consistency and timeout in `fields`.
@@ -52,12 +52,12 @@ export function readCall<Result>(
   needs: Permission,
   respond: ReadCall<Result>["respond"],
 ): ReadCall<Result> {
-  const { timeoutMs, explain } = callOf(fields);
+  const { timeoutMs, explain } = callOptionsOf(fields);
   return { kind: "read", needs, freshness: freshnessOf(fields), timeoutMs, explain, respond };
 }
 
 /** Returns the permission to read a range. */
-export function toRead(range: KeyRange): Permission {
+export function rangeReadPermission(range: KeyRange): Permission {
   return { kind: "range", mode: "read", range };
 }
 
@@ -88,16 +88,16 @@ export interface FoundKey {
 
 /** Reads a key. */
 export const get = operation("get", {
-  fields: { key, revision, ...READ },
+  fields: { key, revision, ...READ_FIELDS },
   failures: ["key_not_found", "compacted", "future_revision"],
-  call: (request) => findCall(request, keyResponse),
+  call: (request) => keyReadCall(request, keyResponse),
 });
 
 /**
  * Creates the call that reads one key. `respond` turns the record into the result, which need not
  * be JSON.
  */
-export function findCall<Result>(
+export function keyReadCall<Result>(
   request: GetRequest,
   respond: (found: FoundKey, reader: KvReader) => Result,
 ): ReadCall<Result> {
@@ -109,7 +109,7 @@ export function findCall<Result>(
 export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
   const { modRevision } = record;
   return {
-    json: getJson(record, revision),
+    json: getResponseJson(record, revision),
     valueBytes: record.value.length,
     revision,
     modRevision,
@@ -123,17 +123,17 @@ export function viewOfKey({ record: { key }, revision }: FoundKey, reader: KvRea
 }
 
 /** The allocator for the copies of values that reads hold until their responses are written. */
-const values = new ByteSlab();
+const valueSlab = new ByteSlab();
 
 function findKey(reader: KvReader, request: GetRequest): FoundKey {
   const revision = readableRevision(reader, request.revision);
-  const record = reader.get(request.key, revision, values);
+  const record = reader.get(request.key, revision, valueSlab);
   if (record === undefined) throw new ApiError("key_not_found");
   return { record, revision };
 }
 
-const LISTED = {
-  ...RANGE,
+const LIST_FIELDS = {
+  ...RANGE_FIELDS,
   revision,
   order: choice(["asc", "desc"]).optional().meta({
     description: "The order of the keys, by their bytes.",
@@ -143,11 +143,11 @@ const LISTED = {
   cursor: text.optional().meta({
     description: "The `cursor` of the previous page of the same range.",
   }),
-  ...READ,
+  ...READ_FIELDS,
 };
 
 /** The range to list, and the form of the list. */
-export type ListRequest = Parsed<typeof LISTED & { limit: typeof limit }>;
+export type ListRequest = Parsed<typeof LIST_FIELDS & { limit: typeof limit }>;
 
 /** The size of a page. */
 export const limit = integer(1, LIMITS.listItemsMax).optional().meta({
@@ -156,17 +156,21 @@ export const limit = integer(1, LIMITS.listItemsMax).optional().meta({
 
 /** Reads a page of a range. */
 export const range = operation("range", {
-  fields: { ...LISTED, limit },
+  fields: { ...LIST_FIELDS, limit },
   failures: ["invalid_cursor", "compacted", "future_revision"],
   call: (request, { service: { host: { scheduler } } }) => {
     const listed = parseList(request, LIMITS.listItemsDefault);
-    return readCall(request, toRead(listed.range), (reader) => pageOf(reader, listed, scheduler));
+    return readCall(
+      request,
+      rangeReadPermission(listed.range),
+      (reader) => pageOf(reader, listed, scheduler),
+    );
   },
 });
 
 /** Reads a range of any size, for responses that are streamed. */
 export const wholeRange = operation("range", {
-  fields: { ...LISTED, limit: integer(1).optional() },
+  fields: { ...LIST_FIELDS, limit: integer(1).optional() },
   call: (request, services) => range.call(request, services),
 });
 
@@ -175,25 +179,25 @@ export const wholeRange = operation("range", {
  */
 export function rangeViewCall(request: ListRequest): ReadCall<RangeView> {
   const { requested, range } = parseList(request, Number.MAX_SAFE_INTEGER);
-  return readCall(request, toRead(range), (reader) => {
+  return readCall(request, rangeReadPermission(range), (reader) => {
     const revision = readableRevision(reader, requested);
     return { view: reader.view(), range: { ...range, revision } };
   });
 }
 
-type Listed = RangeRequest & { readonly descending: boolean; readonly keysOnly: boolean };
+type ListRangeRequest = RangeRequest & { readonly descending: boolean; readonly keysOnly: boolean };
 
 /**
  * A parsed list request. `requested` is undefined if the client names no revision, which means the
  * current one.
  */
-interface ListedRange {
+interface ParsedListRequest {
   readonly requested: number | undefined;
-  readonly range: Listed;
+  readonly range: ListRangeRequest;
   readonly countOnly: boolean;
 }
 
-function parseList(request: ListRequest, limitDefault: number): ListedRange {
+function parseList(request: ListRequest, limitDefault: number): ParsedListRequest {
   const { start, end } = rangeOf(request);
   const { revision, cursor, limit = limitDefault } = request;
   const descending = request.order === "desc";
@@ -203,7 +207,7 @@ function parseList(request: ListRequest, limitDefault: number): ListedRange {
   if (position !== null && revision !== undefined && position.revision !== revision) {
     throw new ApiError("invalid_cursor", "The cursor belongs to another revision.");
   }
-  const range: Listed = {
+  const range: ListRangeRequest = {
     start,
     end,
     descending,
@@ -221,7 +225,7 @@ function parseList(request: ListRequest, limitDefault: number): ListedRange {
 
 function pageOf(
   reader: KvReader,
-  { requested, range, countOnly }: ListedRange,
+  { requested, range, countOnly }: ParsedListRequest,
   scheduler: Scheduler,
 ) {
   const revision = readableRevision(reader, requested);
@@ -244,7 +248,7 @@ async function countOf(
   const { revision } = range;
   const count = revision === reader.revision
     ? reader.count(range)
-    : await runSteps(countAt({ view: reader.view(), range }), { scheduler });
+    : await runSteps(countAtRevision({ view: reader.view(), range }), { scheduler });
   return { json: `{"count":${count},"revision":${revision}}`, revision };
 }
 

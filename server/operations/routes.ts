@@ -16,7 +16,7 @@ import * as cluster from "./cluster.ts";
 import * as leases from "./leases.ts";
 import * as members from "./members.ts";
 import * as node from "./node.ts";
-import { byQuery, type Implementation, type RequestSchema } from "./operation.ts";
+import { type Implementation, type RequestSchema, withPathFieldsInQuery } from "./operation.ts";
 import * as read from "./read.ts";
 import type { ClusterCall, ServiceCall } from "../service/calls/service_call.ts";
 import * as store from "./store.ts";
@@ -37,13 +37,13 @@ export interface Route<Call = ServiceCall>
   readonly schema: RequestSchema | Implementation<unknown, Call>;
 }
 
-type OwnName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIONS>;
+type NativeOperationName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIONS>;
 
 /**
  * The implementations by operation name. Each module exports them under the names in the table of
  * operations.
  */
-const IMPLEMENTATIONS: Readonly<Record<OwnName, Route["schema"]>> = {
+const IMPLEMENTATIONS: Readonly<Record<NativeOperationName, Route["schema"]>> = {
   ...auth,
   ...browse,
   ...cluster,
@@ -58,7 +58,9 @@ const IMPLEMENTATIONS: Readonly<Record<OwnName, Route["schema"]>> = {
   delete: write.remove,
 };
 
-const OF_TABLE = OPERATION_NAMES.filter((name): name is OwnName => !(name in PROTOCOL_OPERATIONS))
+const TABLE_ROUTES = OPERATION_NAMES.filter((name): name is NativeOperationName =>
+  !(name in PROTOCOL_OPERATIONS)
+)
   .map((name): Route => {
     const { path, subject, permission } = specOf(name);
     const method = specOf(name).method.toLowerCase() as Route["method"];
@@ -68,11 +70,11 @@ const OF_TABLE = OPERATION_NAMES.filter((name): name is OwnName => !(name in PRO
 
 /** All routes but those of WebSocket and Deno KV. */
 export const ROUTES: readonly Route[] = [
-  ...OF_TABLE,
-  ...OF_TABLE.filter(({ path }) => path === "/v1/kv/{key}").map((route) => (
-    { ...route, path: KEY_IN_QUERY_PATH, schema: byQuery(route.schema) }
+  ...TABLE_ROUTES,
+  ...TABLE_ROUTES.filter(({ path }) => path === "/v1/kv/{key}").map((route) => (
+    { ...route, path: KEY_IN_QUERY_PATH, schema: withPathFieldsInQuery(route.schema) }
   )),
-  ...OF_TABLE.filter(({ path }) => path.startsWith("/v1/kv")).map((route) => ({
+  ...TABLE_ROUTES.filter(({ path }) => path.startsWith("/v1/kv")).map((route) => ({
     ...route,
     path: route.path.slice("/v1".length),
     isShort: true,
@@ -83,20 +85,20 @@ export const ROUTES: readonly Route[] = [
 ];
 
 /** The operations that work with any state machine, not only with the key-value store. */
-const OF_CLUSTER: Partial<Record<OperationName, Route<ClusterCall>["schema"]>> = {
+const CLUSTER_IMPLEMENTATIONS: Partial<Record<OperationName, Route<ClusterCall>["schema"]>> = {
   ...cluster,
   ...members,
 };
 
 /** The routes of the operations that work with any state machine. */
-export const CLUSTER_ROUTES: readonly Route<ClusterCall>[] = OF_TABLE.flatMap((route) => {
-  const schema = OF_CLUSTER[route.name];
+export const CLUSTER_ROUTES: readonly Route<ClusterCall>[] = TABLE_ROUTES.flatMap((route) => {
+  const schema = CLUSTER_IMPLEMENTATIONS[route.name];
   return schema === undefined ? [] : [{ ...route, schema }];
 });
 
 /** The operations of a WebSocket by the `op` of a message. */
 export const SOCKET_OPERATIONS: ReadonlyMap<string, Implementation> = new Map(
-  OF_TABLE.flatMap(({ name, schema }) =>
+  TABLE_ROUTES.flatMap(({ name, schema }) =>
     isSocketOperation(name) && "parseCall" in schema ? [[name, schema]] : []
   ),
 );

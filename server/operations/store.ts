@@ -2,8 +2,8 @@
 
 import type { SessionAnswer } from "@raftkv/core/api";
 import { RAISED_REVISION_MAX } from "@raftkv/core/kv";
-import { type Accepted, unexpected } from "../service/calls/service_call.ts";
-import { CALL, callOf, integer, timeout } from "./fields.ts";
+import { type Accepted, throwUnexpectedResult } from "../service/calls/service_call.ts";
+import { CALL_FIELDS, callOptionsOf, integer, timeout } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
@@ -11,7 +11,7 @@ import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 /** Compacts the history before a revision. */
 export const compact = operation("compact", {
   fields: {
-    ...CALL,
+    ...CALL_FIELDS,
     idempotencyKey,
     revision: integer(1).meta({ description: "The first revision that can still be read." }),
   },
@@ -19,7 +19,7 @@ export const compact = operation("compact", {
   call: (request) => ({
     kind: "propose",
     command: { kind: "compact", ...requestKeyOf(request), revision: request.revision },
-    ...callOf(request),
+    ...callOptionsOf(request),
     respond: compactedResponse,
   }),
 });
@@ -30,20 +30,20 @@ export const compact = operation("compact", {
  */
 export const raiseRevision = operation("raiseRevision", {
   fields: {
-    ...CALL,
+    ...CALL_FIELDS,
     revision: integer(1, RAISED_REVISION_MAX).meta({ description: "The lowest revision to have." }),
   },
   failures: ["range_too_large"],
   call: (request) => ({
     kind: "propose",
     command: { kind: "raise_revision", revision: request.revision },
-    ...callOf(request),
+    ...callOptionsOf(request),
     respond: compactedResponse,
   }),
 });
 
 function compactedResponse(accepted: Accepted) {
-  if (accepted.kind !== "compacted") return unexpected(accepted);
+  if (accepted.kind !== "compacted") return throwUnexpectedResult(accepted);
   const { compactRevision, revision } = accepted;
   return writeResponse(accepted, JSON.stringify({ compactRevision, revision }));
 }
@@ -56,7 +56,7 @@ export const openSession = operation("openSession", {
     command: { kind: "open_session" },
     timeoutMs,
     respond: (accepted) => {
-      if (accepted.kind !== "session_opened") return unexpected(accepted);
+      if (accepted.kind !== "session_opened") return throwUnexpectedResult(accepted);
       const { session, revision } = accepted;
       const response: SessionAnswer = { session: `${session}`, revision };
       return { json: JSON.stringify(response), revision };

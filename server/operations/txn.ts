@@ -14,11 +14,21 @@ import {
 import * as z from "zod";
 import { ExactNumber } from "../json/raw_json.ts";
 import { storedValueOf } from "../json/stored_value.ts";
-import { choice, flag, int64, integer, key, leaseId, refuse, rule, ttlSeconds } from "./fields.ts";
+import {
+  choice,
+  errorMessage,
+  flag,
+  int64,
+  integer,
+  key,
+  leaseId,
+  refuse,
+  ttlSeconds,
+} from "./fields.ts";
 import { RANGE as PREFIX_OR_BOUNDS } from "./keys.ts";
 import type { Parsed } from "./operation.ts";
 
-const OBJECT = rule("must be an object");
+const MUST_BE_OBJECT = errorMessage("must be an object");
 
 /** The descriptions of the three parts of a transaction, which a nested transaction has too. */
 const PARTS = {
@@ -55,7 +65,7 @@ const base64 = choice(["base64"]).optional().meta({
 });
 
 /** Converts the field `value` into its stored form, or reports a validation error. */
-function storedOf(
+function storedValueOrRefuse(
   fields: { readonly value?: unknown; readonly encoding?: "base64" | undefined },
   context: z.core.$RefinementCtx,
 ) {
@@ -92,7 +102,7 @@ const compare: z.ZodType<Compare> = z.discriminatedUnion("target", [
     result: relation,
     value: z.unknown().meta({ description: "The value to compare with, byte by byte." }),
     encoding: base64,
-  }, OBJECT),
+  }, MUST_BE_OBJECT),
   z.strictObject({
     ...RANGE,
     target: z.enum(["version", "create", "mod", "lease", "count"]).meta({
@@ -106,12 +116,17 @@ const compare: z.ZodType<Compare> = z.discriminatedUnion("target", [
       (given) => given instanceof ExactNumber ? Number(given.source) : given,
       integer(0),
     ).meta({ description: "The number to compare with. For a missing key, every target is 0." }),
-  }, OBJECT),
+  }, MUST_BE_OBJECT),
 ], { error: (issue) => compareRule(issue.input) }).transform((fields, context): Compare => {
   const range = rangeOf(fields, context);
   const { result = "=" } = fields;
   return fields.target === "value"
-    ? { ...range, target: "value", relation: result, operand: storedOf(fields, context).value }
+    ? {
+      ...range,
+      target: "value",
+      relation: result,
+      operand: storedValueOrRefuse(fields, context).value,
+    }
     : { ...range, target: fields.target, relation: result, operand: fields.value };
 }).meta({ id: "Compare", description: "A comparison of a key, or of every key of a range." });
 
@@ -139,7 +154,7 @@ export function incrementOf(fields: Parsed<typeof INCREMENT>): IncrementOperatio
 
 const prevKv = flag.optional().meta({ description: "Whether to return the previous value." });
 
-const get = z.strictObject({ key }, OBJECT).transform(
+const get = z.strictObject({ key }, MUST_BE_OBJECT).transform(
   (fields): Operation => ({ kind: "get", key: fields.key }),
 );
 
@@ -150,14 +165,14 @@ const put = z.strictObject({
   prevKv,
   lease: leaseId.optional().meta({ description: "The lease with which the key expires." }),
   ttl: ttlSeconds.optional().meta({ description: "The time to live of the key, in seconds." }),
-}, OBJECT).transform((fields, context): Operation => {
-  const { value, encoding } = storedOf(fields, context);
+}, MUST_BE_OBJECT).transform((fields, context): Operation => {
+  const { value, encoding } = storedValueOrRefuse(fields, context);
   const lease = leaseOptionOf(fields) ??
     refuse(context, "cannot be combined with lease", { path: ["ttl"] });
   return { kind: "put", key: fields.key, value, encoding, ...prevKvOf(fields), ...lease };
 });
 
-const remove = z.strictObject({ ...RANGE, prevKv }, OBJECT).transform(
+const remove = z.strictObject({ ...RANGE, prevKv }, MUST_BE_OBJECT).transform(
   (fields, context): Operation => {
     const range = rangeOf(fields, context);
     return fields.key === undefined
@@ -176,7 +191,7 @@ const range = z.strictObject({
   }),
   keysOnly: flag.optional().meta({ description: "Whether to omit the values." }),
   countOnly: flag.optional().meta({ description: "Whether to return only the number of keys." }),
-}, OBJECT).transform((fields, context): Operation => ({
+}, MUST_BE_OBJECT).transform((fields, context): Operation => ({
   kind: "range",
   ...rangeOf(fields, context),
   limit: fields.limit ?? LIMITS.listItemsDefault,
@@ -185,7 +200,10 @@ const range = z.strictObject({
   countOnly: fields.countOnly === true,
 }));
 
-const increment = z.strictObject(INCREMENT, OBJECT).transform((fields, context): Operation =>
+const increment = z.strictObject(INCREMENT, MUST_BE_OBJECT).transform((
+  fields,
+  context,
+): Operation =>
   incrementOf(fields) ?? refuse(context, "must not be greater than max", { path: ["min"] })
 );
 
@@ -215,7 +233,8 @@ const nested: z.ZodType<TxnRequest> = z.unknown().transform((given, context): Tx
   },
 });
 
-const ONE_OF = "must have exactly one of the fields get, put, delete, range, increment, txn";
+const ONE_OPERATION_MESSAGE =
+  "must have exactly one of the fields get, put, delete, range, increment, txn";
 
 const operation: z.ZodType<Operation> = z.strictObject({
   get: get.optional().meta({ description: "Reads a key." }),
@@ -224,11 +243,11 @@ const operation: z.ZodType<Operation> = z.strictObject({
   range: range.optional().meta({ description: "Reads the keys of a range." }),
   increment: increment.optional().meta({ description: "Adds to a 64-bit integer." }),
   txn: nested.optional().meta({ description: "Runs a nested transaction." }),
-}, OBJECT).transform((fields, context): Operation => {
+}, MUST_BE_OBJECT).transform((fields, context): Operation => {
   const { get, put, delete: removed, range, increment, txn } = fields;
   const nested: Operation | undefined = txn && { kind: "commit", ...txn };
   const given = [get, put, removed, range, increment, nested].filter((each) => each !== undefined);
-  return given.length === 1 ? given[0]! : refuse(context, ONE_OF);
+  return given.length === 1 ? given[0]! : refuse(context, ONE_OPERATION_MESSAGE);
 }).meta({
   id: "Operation",
   description: "One operation of a transaction, under its name.",
@@ -239,9 +258,9 @@ const operation: z.ZodType<Operation> = z.strictObject({
  * Creates the schema of a list, which refuses a list longer than any transaction before it looks at
  * the elements: a million invalid elements would give a million errors.
  */
-function bounded<T>(item: z.ZodType<T>): z.ZodType<T[]> {
+function boundedList<T>(item: z.ZodType<T>): z.ZodType<T[]> {
   const max = Math.max(LIMITS.commitOperationsMax, LIMITS.commitComparesMax);
-  const list = z.array(item, rule("must be a list"));
+  const list = z.array(item, errorMessage("must be a list"));
   const limit = (given: unknown, context: z.core.$RefinementCtx) =>
     Array.isArray(given) && given.length > max
       ? refuse(context, `has more than ${max} elements`, { code: "too_many_operations" })
@@ -263,7 +282,7 @@ function elementCount(list: unknown): number {
   return count;
 }
 
-const operations = bounded(operation).meta({
+const operations = boundedList(operation).meta({
   id: "Operations",
   description: "The operations to execute, in this order.",
 });
@@ -274,12 +293,12 @@ export const TXN: {
   readonly success: z.ZodType<Operation[] | undefined>;
   readonly failure: z.ZodType<Operation[] | undefined>;
 } = {
-  compare: bounded(compare).optional().meta(PARTS.compare),
+  compare: boundedList(compare).optional().meta(PARTS.compare),
   success: operations.optional().meta(PARTS.success),
   failure: operations.optional().meta(PARTS.failure),
 };
 
-const wholeTxn = z.strictObject(TXN, OBJECT);
+const wholeTxn = z.strictObject(TXN, MUST_BE_OBJECT);
 
 /**
  * Returns `{ prevKv: true }` to spread into an operation if the client asks for the previous value,

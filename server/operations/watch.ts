@@ -6,15 +6,15 @@ import { type StoreService, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import type { Watch } from "./watch_message.ts";
 import { choice, duration, flag, integer, key, timeout } from "./fields.ts";
 import type { ServiceCall } from "../service/calls/service_call.ts";
-import { RANGE, rangeOf } from "./keys.ts";
+import { RANGE_FIELDS, rangeOf } from "./keys.ts";
 import { messageSchema, requestSchema } from "./operation.ts";
-import { toRead } from "./read.ts";
+import { rangeReadPermission } from "./read.ts";
 
 /** Watches keys. */
 export const watch = requestSchema("watch", {
   fields: {
     key: key.optional().meta({ description: "The key to watch, instead of a range." }),
-    ...RANGE,
+    ...RANGE_FIELDS,
     revision: integer(1).optional().meta({
       description: "The first revision to send; by default the next one.",
     }),
@@ -59,7 +59,13 @@ export function watchCall(service: StoreService, request: WatchRequest): Service
   const { timeout: timeoutMs = TIMEOUT_MS_DEFAULT } = request;
   const respond = (reader: { readonly revision: number }) =>
     startAt(revision ?? reader.revision + 1);
-  return { kind: "read", needs: toRead(range), freshness: { consistency }, timeoutMs, respond };
+  return {
+    kind: "read",
+    needs: rangeReadPermission(range),
+    freshness: { consistency },
+    timeoutMs,
+    respond,
+  };
 }
 
 function watchedRange(request: WatchRequest): KeyRange {

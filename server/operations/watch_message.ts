@@ -28,10 +28,10 @@ export function* eventsMessage(
   for (const event of events) {
     json += json === "" ? "{" : ",{";
     json += event.kind === "put"
-      ? `"type":"put","kv":${yield* written(itemJson(event.record, { keysOnly: false }))}`
+      ? `"type":"put","kv":${yield* finishText(itemJson(event.record, { keysOnly: false }))}`
       : `"type":"delete","key":${keyJson(event.key)}`;
     if (previous !== "none" && event.isBeforeCut !== true) {
-      json += yield* written(prevKvField(event.before));
+      json += yield* finishText(prevKvField(event.before));
     }
     json += "}";
     yield EVENT_WORK + workOfBytes(keyOf(event).length);
@@ -39,7 +39,7 @@ export function* eventsMessage(
   return `{"type":"events","revision":${revision},"events":[${json}]}`;
 }
 
-function* written(text: ChunkedText): Steps<string> {
+function* finishText(text: ChunkedText): Steps<string> {
   const json = typeof text === "string" ? text : yield* text;
   yield workOfBytes(json.length);
   return json;
@@ -59,7 +59,7 @@ export function bookmarkJson(revision: number, leaderId?: string): string {
  * Returns the message that ends a watch: its next revision was compacted, or the client may no
  * longer read its keys.
  */
-export function endJson(
+export function watchEndJson(
   notice: { readonly kind: "compacted" } | { readonly kind: "denied"; readonly denial: ApiError },
   { compactRevision }: RevisionFeed,
 ): string {

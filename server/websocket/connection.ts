@@ -17,10 +17,10 @@ import {
 } from "../service/calls/service_call.ts";
 import type { MessageOperation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
-import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";
+import { budgetBytesOf, type Frame, IncomingFrames } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
-import { DelayedReads, unreadFailure } from "./delayed_reads.ts";
-import { Outgoing } from "./outgoing.ts";
+import { DelayedReads, slowReaderFailure } from "./delayed_reads.ts";
+import { OutgoingMessages } from "./outgoing.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
 import type { Caller } from "@raftkv/core/kv";
 import { requestIdOf } from "../auth/tokens.ts";
@@ -54,12 +54,12 @@ export class Connection {
   readonly #options: ConnectionOptions & { readonly connection: object };
   readonly #pending = new Set<number>();
   readonly #watches: ConnectionWatches;
-  readonly #outgoing: Outgoing;
-  readonly #incoming: Incoming;
+  readonly #outgoing: OutgoingMessages;
+  readonly #incoming: IncomingFrames;
   readonly #delayedReads = new DelayedReads(() => this.#mustReadsWait());
   #caller: Caller;
   /** The last time at which the client had a valid token or needed none. */
-  #admittedMs: number;
+  #lastAuthenticatedMs: number;
   #pendingBytes = 0;
   /** The number of large responses that are being written. */
   #writing = 0;
@@ -72,8 +72,8 @@ export class Connection {
     this.#options = { ...options, connection: this };
     this.#caller = options.caller;
     const { host, budget } = options.service;
-    this.#admittedMs = host.clock.nowMs();
-    this.#outgoing = new Outgoing(socket, {
+    this.#lastAuthenticatedMs = host.clock.nowMs();
+    this.#outgoing = new OutgoingMessages(socket, {
       host,
       limits: options.limits,
       onCongested: () => this.#pause(),
@@ -89,7 +89,7 @@ export class Connection {
       options.onInternalError(thrown);
       this.close(1011, "A watch has failed");
     });
-    this.#incoming = new Incoming({
+    this.#incoming = new IncomingFrames({
       host,
       budget,
       frameMessagesMax: options.limits.frameMessagesMax,
@@ -145,8 +145,9 @@ export class Connection {
   /** Ends the connection of a client that has had no valid token for a while. */
   checkToken(nowMs: number): void {
     const { guard } = this.#options.service;
-    if (!guard.isEnforced || guard.tokenOf(this.#caller) !== undefined) this.#admittedMs = nowMs;
-    else if (nowMs - this.#admittedMs > WITHOUT_TOKEN_MS_MAX) {
+    if (!guard.isEnforced || guard.tokenOf(this.#caller) !== undefined) {
+      this.#lastAuthenticatedMs = nowMs;
+    } else if (nowMs - this.#lastAuthenticatedMs > WITHOUT_TOKEN_MS_MAX) {
       this.close(1008, "The socket has no valid token");
     }
   }
@@ -158,9 +159,11 @@ export class Connection {
       return this.close(1009, "The message is too large");
     }
     this.#incoming.push(text);
-    if (this.#incoming.waitingUnits > READ_AHEAD_UNITS) this.#pause();
+    if (this.#incoming.waitingUnits > READ_AHEAD_CHARACTERS) this.#pause();
     // Requests beyond the limits are refused as `overloaded`. Only a flood of frames ends the socket.
-    if (this.#incoming.waitingUnits > WAITING_SHARE * this.#options.limits.requestBytesMax) {
+    if (
+      this.#incoming.waitingUnits > WAITING_FRAMES_FACTOR * this.#options.limits.requestBytesMax
+    ) {
       this.close(1008, "The client sends frames faster than the node can process them");
     }
   }
@@ -224,7 +227,7 @@ export class Connection {
     const resolve = () => {
       try {
         const call = operation.parseCall(fields, this.#options);
-        start(service, call.kind === "read" ? this.#unlessUnread(call) : call, request);
+        start(service, call.kind === "read" ? this.#withBackpressure(call) : call, request);
       } catch (thrown) {
         reject(thrown);
       }
@@ -237,7 +240,7 @@ export class Connection {
    * Wraps a read so that the client's unread responses are checked again just before the response
    * is created. A thousand reads that end in one event-loop turn could otherwise create a gigabyte.
    */
-  #unlessUnread(call: ReadCall): ReadCall {
+  #withBackpressure(call: ReadCall): ReadCall {
     const respond: ReadCall["respond"] = (reader, context) => {
       if (this.#mustReadsWait()) return this.#delayedReads.add(call, context);
       return call.respond(reader, context);
@@ -251,7 +254,7 @@ export class Connection {
     if (typeof json === "string") return this.#respond(request, json, { response, served });
     // Write it at once: a thousand responses of one turn could take gigabytes while they wait to be
     // written.
-    if (this.#writing >= WRITING_MAX) {
+    if (this.#writing >= INCREMENTAL_RESPONSES_MAX) {
       return this.#respond(request, finishSteps(json), { response, served });
     }
     this.#writing++;
@@ -308,7 +311,7 @@ export class Connection {
     if (isTooMuch) {
       throw new ApiError("overloaded", "This socket has too many unanswered requests.");
     }
-    if (this.#isUnread()) throw unreadFailure();
+    if (this.#hasTooMuchUnread()) throw slowReaderFailure();
     const isNearly = this.#pending.size + 1 >= requestsMax ||
       this.#pendingBytes + sizeBytes >= requestBytesMax / 2;
     if (isNearly) this.#pause();
@@ -364,11 +367,12 @@ export class Connection {
   #isFull(): boolean {
     const { requestsMax, requestBytesMax } = this.#options.limits;
     return this.#outgoing.isCongested || this.#pending.size >= requestsMax / 2 ||
-      this.#pendingBytes >= requestBytesMax / 2 || this.#incoming.waitingUnits > READ_AHEAD_UNITS;
+      this.#pendingBytes >= requestBytesMax / 2 ||
+      this.#incoming.waitingUnits > READ_AHEAD_CHARACTERS;
   }
 
   /** Whether the client has so many unread response bytes that its requests are refused. */
-  #isUnread(): boolean {
+  #hasTooMuchUnread(): boolean {
     return this.unreadBytes > this.#options.refusedAboveBytes;
   }
 
@@ -379,7 +383,7 @@ export class Connection {
    *   disconnected
    */
   #mustReadsWait(): boolean {
-    if (this.#isEnded || this.#isUnread()) throw unreadFailure();
+    if (this.#isEnded || this.#hasTooMuchUnread()) throw slowReaderFailure();
     const isBehind = this.#outgoing.isBehind || this.#writingBytes > LIMITS.valueBytesMax;
     return isBehind && this.#options.isCrowded();
   }
@@ -407,16 +411,16 @@ export class Connection {
 }
 
 /** The node stops reading a socket whose waiting frames have more characters. */
-const READ_AHEAD_UNITS = 65_536;
+const READ_AHEAD_CHARACTERS = 65_536;
 
 /** The socket is closed if its unprocessed frames exceed this multiple of `requestBytesMax`. */
-const WAITING_SHARE = 4;
+const WAITING_FRAMES_FACTOR = 4;
 
 /**
  * The maximum number of large responses per connection whose JSON is written incrementally at the
  * same time. Further ones are written at once.
  */
-const WRITING_MAX = 4;
+const INCREMENTAL_RESPONSES_MAX = 4;
 
 const WITHOUT_TOKEN_MS_MAX = 10_000;
 

@@ -4,7 +4,12 @@
 
 import type { Caller } from "@raftkv/core/kv";
 import type { Timer } from "../host/host.ts";
-import { bookmarkJson, endJson, eventsMessage, type Watch } from "../operations/watch_message.ts";
+import {
+  bookmarkJson,
+  eventsMessage,
+  type Watch,
+  watchEndJson,
+} from "../operations/watch_message.ts";
 import {
   type WatchedNode,
   type WatchFormat,
@@ -13,10 +18,10 @@ import {
 } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import { STEP_WORK, workOfBytes } from "../steps.ts";
-import type { Outgoing } from "./outgoing.ts";
+import type { OutgoingMessages } from "./outgoing.ts";
 
-/** The part of a connection's `Outgoing` that its watches use to send messages. */
-export type WatchSink = Pick<Outgoing, "isCongested" | "drained" | "sendWithOthers">;
+/** The part of a connection's `OutgoingMessages` that its watches use to send messages. */
+export type WatchSink = Pick<OutgoingMessages, "isCongested" | "drained" | "sendWithOthers">;
 
 interface SocketWatch extends Pick<Watch, "bookmarkMs"> {
   readonly id: number;
@@ -135,7 +140,7 @@ export class ConnectionWatches {
       const notice = await this.#session.next();
       if (notice.kind === "events") await this.#sendEvents(notice);
       else if (notice.kind === "compacted" || notice.kind === "denied") {
-        const fields = fieldsOf(endJson(notice, this.#service.events));
+        const fields = withoutOpeningBrace(watchEndJson(notice, this.#service.events));
         for (const watch of notice.watch.watches) {
           this.cancel(watch.id);
           this.#send(watch, fields);
@@ -149,7 +154,7 @@ export class ConnectionWatches {
   ): Promise<void> {
     const { clock, scheduler } = this.#service.host;
     const nowMs = clock.nowMs();
-    const fields = fieldsOf(messages[0]!);
+    const fields = withoutOpeningBrace(messages[0]!);
     const work = MESSAGE_WORK + workOfBytes(fields.length);
     this.#sending = group;
     for (const watch of group.watches) {
@@ -212,7 +217,7 @@ export class ConnectionWatches {
         const revision = this.#session.revisionOf(watch.group);
         const isTold = revision <= events.revision && watch.group !== this.#sending;
         if (isTold && !this.#outgoing.isCongested) {
-          this.#send(watch, fieldsOf(bookmarkJson(revision)));
+          this.#send(watch, withoutOpeningBrace(bookmarkJson(revision)));
         }
         watch.sentAtMs = nowMs;
       }
@@ -223,7 +228,7 @@ export class ConnectionWatches {
 }
 
 /** Strips the opening brace from the JSON of an object, so that another member can be put in front. */
-function fieldsOf(json: string): string {
+function withoutOpeningBrace(json: string): string {
   return json.slice(1);
 }
 

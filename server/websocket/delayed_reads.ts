@@ -8,7 +8,7 @@ import {
   repeatRead,
   type ServiceResponse,
 } from "../service/calls/service_call.ts";
-import { LOOK_EVERY_MS } from "./outgoing.ts";
+import { DRAIN_POLL_MS } from "./outgoing.ts";
 
 /** Serves delayed reads one at a time, in the order of their arrival. */
 export class DelayedReads {
@@ -40,8 +40,8 @@ export class DelayedReads {
     } as const;
     const response = this.#last.then(async () => {
       while (this.#mustWait()) {
-        if (clock.nowMs() >= endMs) throw unreadFailure();
-        await sleep(clock, LOOK_EVERY_MS);
+        if (clock.nowMs() >= endMs) throw slowReaderFailure();
+        await sleep(clock, DRAIN_POLL_MS);
       }
       return (await repeatRead(service, { ...call, freshness }, caller)).result;
     });
@@ -51,7 +51,7 @@ export class DelayedReads {
 }
 
 /** Returns the `overloaded` failure for a client that has too many unread responses. */
-export function unreadFailure(): ApiError {
+export function slowReaderFailure(): ApiError {
   return new ApiError("overloaded", "The client has not read enough of its responses.");
 }
 

@@ -14,8 +14,8 @@ export interface Frame {
   readonly isLarge: boolean;
 }
 
-/** The limits and callbacks of `Incoming`. */
-export interface IncomingOptions {
+/** The limits and callbacks of `IncomingFrames`. */
+export interface IncomingFramesOptions {
   readonly host: Host;
   readonly budget: ByteBudget;
   readonly frameMessagesMax: number;
@@ -29,19 +29,19 @@ export interface IncomingOptions {
 }
 
 /** The overhead that each waiting frame counts for, in addition to its length in characters. */
-const FRAME_UNITS = 128;
+const FRAME_OVERHEAD_CHARACTERS = 128;
 /** The messages of a small frame that start in one step. */
 const STEP_MESSAGES = 32;
 /**
  * A client's frames may be processed immediately, outside the scheduler, for this long in each
- * `PERIOD_MS`.
+ * `IMMEDIATE_WORK_PERIOD_MS`.
  */
-const AT_ONCE_MS = 2;
-const PERIOD_MS = 4;
+const IMMEDIATE_WORK_MS = 2;
+const IMMEDIATE_WORK_PERIOD_MS = 4;
 
 /** Queues and parses the WebSocket frames of one client, and starts their messages in order. */
-export class Incoming {
-  readonly #options: IncomingOptions;
+export class IncomingFrames {
+  readonly #options: IncomingFramesOptions;
   #waiting: string[] = [];
   #waitingUnits = 0;
   #budgetBytes = 0;
@@ -56,11 +56,11 @@ export class Incoming {
   #periodStartMs = -Infinity;
   #spentMs = 0;
 
-  constructor(options: IncomingOptions) {
+  constructor(options: IncomingFramesOptions) {
     this.#options = options;
   }
 
-  /** The size of the unprocessed frames: their characters, plus `FRAME_UNITS` for each. */
+  /** The size of the unprocessed frames: their characters, plus `FRAME_OVERHEAD_CHARACTERS` for each. */
   get waitingUnits(): number {
     return this.#waitingUnits;
   }
@@ -69,7 +69,7 @@ export class Incoming {
   push(text: string): void {
     const { budget, onOverloaded } = this.#options;
     const budgetBytes = budgetBytesOf(text.length);
-    this.#waitingUnits += text.length + FRAME_UNITS;
+    this.#waitingUnits += text.length + FRAME_OVERHEAD_CHARACTERS;
     if (this.#admission === null && budget.maybeTake(budgetBytes)) {
       this.#budgetBytes += budgetBytes;
       return this.#enqueue(text);
@@ -108,11 +108,11 @@ export class Incoming {
   #workAtOnce(): void {
     const { clock } = this.#options.host;
     let nowMs = clock.nowMs();
-    if (nowMs - this.#periodStartMs > PERIOD_MS) {
+    if (nowMs - this.#periodStartMs > IMMEDIATE_WORK_PERIOD_MS) {
       this.#periodStartMs = nowMs;
       this.#spentMs = 0;
     }
-    while (this.#steps !== null && this.#spentMs < AT_ONCE_MS) {
+    while (this.#steps !== null && this.#spentMs < IMMEDIATE_WORK_MS) {
       const startMs = nowMs;
       this.#step();
       nowMs = clock.nowMs();
@@ -141,7 +141,7 @@ export class Incoming {
       }
       // A message of this frame has ended the connection.
       if (this.#steps === null) return;
-      this.#waitingUnits -= text.length + FRAME_UNITS;
+      this.#waitingUnits -= text.length + FRAME_OVERHEAD_CHARACTERS;
       this.#budgetBytes -= budgetBytesOf(text.length);
       this.#options.budget.release(budgetBytesOf(text.length));
       if (this.#waiting.length > 0) yield;

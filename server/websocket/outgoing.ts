@@ -8,7 +8,7 @@ import type { Host, Timer } from "../host/host.ts";
 type SendingSocket = Pick<ClientSocket, "bufferedBytes" | "send">;
 
 /** The limits of the client, and callbacks about its speed. */
-export interface OutgoingOptions {
+export interface OutgoingMessagesOptions {
   readonly host: Pick<Host, "clock" | "scheduler">;
   readonly limits: WebSocketLimits;
   /** Called when the client reads more slowly than messages are sent to it. */
@@ -26,9 +26,9 @@ export interface OutgoingOptions {
  * Batches the outgoing messages of one WebSocket client into frames, and detects a client that
  * reads too slowly.
  */
-export class Outgoing {
+export class OutgoingMessages {
   readonly #socket: SendingSocket;
-  readonly #options: OutgoingOptions;
+  readonly #options: OutgoingMessagesOptions;
   #messages: string[] = [];
   #collectedBytes = 0;
   #isFlushing = false;
@@ -45,7 +45,7 @@ export class Outgoing {
   #isAwaited = false;
   #drained: PromiseWithResolvers<void> | null = null;
 
-  constructor(socket: SendingSocket, options: OutgoingOptions) {
+  constructor(socket: SendingSocket, options: OutgoingMessagesOptions) {
     this.#socket = socket;
     this.#options = options;
   }
@@ -153,7 +153,7 @@ export class Outgoing {
     if (clock.nowMs() - this.#takenAtMs > this.#options.limits.unreadMsMax) {
       return this.#options.onOverrun();
     }
-    this.#timer = clock.setTimer(LOOK_EVERY_MS, () => {
+    this.#timer = clock.setTimer(DRAIN_POLL_MS, () => {
       this.#timer = null;
       if (this.#socket.bufferedBytes > CONGESTED_BYTES / 2) this.#wait();
       else this.#onDrained();
@@ -174,4 +174,4 @@ const CONGESTED_BYTES = 1_048_576;
 /** The size at which a frame is sent before the turn ends. */
 const FRAME_BYTES = 262_144;
 /** The pause between two checks of whether a client has read. */
-export const LOOK_EVERY_MS = 20;
+export const DRAIN_POLL_MS = 20;

@@ -3,7 +3,7 @@
 import { STEP_WORK, workOfBytes } from "@raftkv/core/internal";
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { UNIT_BYTES } from "../../core/kv/commands/write_cost.ts";
-import { PIECE_BYTES } from "../../server/etcd/protocol/message_type.ts";
+import { CHUNK_BYTES } from "../../server/etcd/protocol/message_type.ts";
 import {
   PIPELINE_BYTES_MAX,
   SMALL_COST_MAX,
@@ -27,7 +27,7 @@ const THRESHOLDS: readonly number[] = [
   // A write of an embedded store leaves the direct path.
   ORDERED_BYTES_MAX,
   // etcd's API sends a response in pieces.
-  PIECE_BYTES,
+  CHUNK_BYTES,
   // A response needs a window, and Deno KV repeats the read over HTTP.
   WINDOW_BYTES,
   // The pending writes of a WebSocket count as costly.

@@ -60,7 +60,7 @@ const TOO_LARGE = new GrpcError(STATUS.resourceExhausted, "The response is large
  * A single zero byte. In etcd it is the smallest key, and as `range_end` it means that the range
  * has no end.
  */
-const ZERO = "\0";
+const ZERO_BYTE = "\0";
 
 /**
  * A gRPC client for one node of etcd or RaftKV. A failed call throws an error whose `code` is the
@@ -96,10 +96,10 @@ export class EtcdClient implements Disposable {
     options: { readonly after?: Uint8Array | undefined; limit: number; revision?: number },
   ): Promise<EtcdPage> {
     const { after, limit, revision } = options;
-    const key = after === undefined ? ZERO : concatBytes([after, new Uint8Array(1)]);
+    const key = after === undefined ? ZERO_BYTE : concatBytes([after, new Uint8Array(1)]);
     const { header, kvs, count } = await this.#call("range", {
       key,
-      rangeEnd: ZERO,
+      rangeEnd: ZERO_BYTE,
       limit,
       revision,
     });
@@ -139,8 +139,8 @@ export class EtcdClient implements Disposable {
     request: Encodable<typeof METHODS[Name]["request"]>,
   ): Promise<Decoded<typeof METHODS[Name]["response"]>> {
     const method = METHODS[name];
-    const pieces = [...encodeInPieces(typeOf(method.request), request)];
-    const body = concatBytes(pieces.filter((piece) => piece !== null));
+    const chunks = [...encodeInPieces(typeOf(method.request), request)];
+    const body = concatBytes(chunks.filter((chunk) => chunk !== null));
     const response = await this.#exchange(method.grpcPath, body);
     return decode(typeOf(method.response), response.subarray(PREFIX_BYTES)) as never;
   }

@@ -53,7 +53,7 @@ export class Dispatcher {
   readonly service: StoreService;
   readonly #options: DispatcherOptions;
   /** The open calls that have created their abort signal, and so can be ended early. */
-  readonly #signaled = new Map<OpenCall, LeaderUse>();
+  readonly #abortableCalls = new Map<OpenCall, LeaderUse>();
   /** The time since which the node has had no leader for each use. */
   readonly #leaderlessSinceMs: Record<LeaderUse, number> = { serve: Infinity, forward: Infinity };
 
@@ -122,7 +122,7 @@ export class Dispatcher {
   checkSize(sizeBytes: number): void {
     const { requestBytesMax = LIMITS.requestBytesMax } = this.#options;
     if (sizeBytes <= requestBytesMax) return;
-    const messageBytesMax = requestBytesMax + TRANSPORT_BYTES;
+    const messageBytesMax = requestBytesMax + GRPC_OVERHEAD_BYTES;
     if (sizeBytes <= messageBytesMax) throw ETCD_ERRORS.requestTooLarge;
     throw new GrpcError(
       STATUS.resourceExhausted,
@@ -153,14 +153,14 @@ export class Dispatcher {
     sinceMs.serve = Math.min(sinceMs.serve, nowMs);
     sinceMs.forward = mayForward ? Infinity : Math.min(sinceMs.forward, nowMs);
     if (!this.#isLongWithoutLeader("serve")) return;
-    for (const [call, use] of this.#signaled) {
+    for (const [call, use] of this.#abortableCalls) {
       if (call.requiresLeader && this.#isLongWithoutLeader(use)) call.end(ETCD_ERRORS.noLeader);
     }
   }
 
   /** Ends all waiting calls. Called when the node begins to stop. */
   stop(): void {
-    for (const call of this.#signaled.keys()) call.end(ETCD_ERRORS.stopped);
+    for (const call of this.#abortableCalls.keys()) call.end(ETCD_ERRORS.stopped);
   }
 
   #isLongWithoutLeader(use: LeaderUse): boolean {
@@ -169,8 +169,8 @@ export class Dispatcher {
   }
 
   #onSignaled(call: OpenCall, use: LeaderUse): void {
-    this.#signaled.set(call, use);
-    call.signal.addEventListener("abort", () => this.#signaled.delete(call));
+    this.#abortableCalls.set(call, use);
+    call.signal.addEventListener("abort", () => this.#abortableCalls.delete(call));
     if (this.service.isStopping) call.end(ETCD_ERRORS.stopped);
   }
 }
@@ -241,7 +241,7 @@ export function unimplemented(path: string): GrpcError {
  * By how many bytes the message limit of etcd's gRPC transport exceeds its limit on requests for
  * the log.
  */
-const TRANSPORT_BYTES = 524_288;
+const GRPC_OVERHEAD_BYTES = 524_288;
 
 function timeoutMsOf(text: string | undefined): number | null {
   if (text === undefined) return null;

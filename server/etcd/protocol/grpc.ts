@@ -14,11 +14,11 @@ import {
   type OpenCall,
   unimplemented,
 } from "./dispatcher.ts";
-import { type Message, type MessageType, PIECE_BYTES, typeOf } from "./message_type.ts";
+import { CHUNK_BYTES, type Message, type MessageType, typeOf } from "./message_type.ts";
 import type { EmptyResponse } from "./messages.ts";
 import { type Method, type MethodName, METHODS } from "./methods.ts";
 import { decode, encode, encodeInPieces } from "./protobuf.ts";
-import { isQuickToEncode, windowOf } from "./response_window.ts";
+import { isQuickToEncode, windowRequestOf } from "./response_window.ts";
 import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
 import type { Scheduler } from "../../scheduler.ts";
 
@@ -52,12 +52,12 @@ export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
     dispatcher.service.monitor.clients.onRequest(caller, stream.source);
     const route = routes.get(stream.path);
     if (route === undefined) return refuseCall(stream, unimplemented(stream.path));
-    return new Exchange(dispatcher, { route, stream, caller }).serve();
+    return new GrpcCallServer(dispatcher, { route, stream, caller }).serve();
   };
 }
 
 /** Serves one gRPC call: decodes its requests, runs the method, and encodes its responses. */
-class Exchange {
+class GrpcCallServer {
   readonly #dispatcher: Dispatcher;
   readonly #scheduler: Scheduler;
   readonly #route: Route;
@@ -99,14 +99,18 @@ class Exchange {
       const sender = { caller: this.#caller, client: stream };
       const call = this.#dispatcher.open(name, sender, stream.headers);
       stream.onEnded = (reason) => call.end(reason);
-      if (kind === "bidirectional") return void this.#serveLong(method, this.#requests(), call);
+      if (kind === "bidirectional") {
+        return void this.#serveLongRunning(method, this.#requests(), call);
+      }
       if (WRITES.has(name)) stream.keepOrder();
       const bytes = await stream.receive(this.#admit);
-      if (bytes === null || await stream.receive(refuseSecond) !== null) throw NOT_ONE_MESSAGE;
+      if (bytes === null || await stream.receive(refuseSecondMessage) !== null) {
+        throw NOT_ONE_MESSAGE;
+      }
       const isLarge = bytes.length > SMALL_REQUEST_BYTES;
       if (kind !== "unary") {
         if (isLarge) await this.#scheduler.pause();
-        return void this.#serveLong(method, decode(type, bytes), call);
+        return void this.#serveLongRunning(method, decode(type, bytes), call);
       }
       const respond = () => {
         if (stream.failure !== null) throw stream.failure;
@@ -148,7 +152,7 @@ class Exchange {
    * Serves a streaming or waiting call. It is recorded in the metrics when it begins, since its
    * duration says nothing about the node.
    */
-  async #serveLong(
+  async #serveLongRunning(
     method: Implementation,
     request: Message | AsyncIterable<Message>,
     call: OpenCall,
@@ -201,7 +205,7 @@ class Exchange {
   #send(response: Message, call?: OpenCall): Promise<void> | null {
     const bytes = encode(this.#route.response, response);
     if (bytes === null) {
-      return call === undefined ? this.#sendInPieces(response) : this.#sendInWindow(response, call);
+      return call === undefined ? this.#sendInChunks(response) : this.#sendInWindow(response, call);
     }
     this.#workBytes += bytes.length;
     return this.#stream.send(bytes);
@@ -209,7 +213,7 @@ class Exchange {
 
   async #sendInWindow(response: Message, call: OpenCall): Promise<void> {
     const { service } = this.#dispatcher;
-    const needed = windowOf(this.#route.response, response, { service, call });
+    const needed = windowRequestOf(this.#route.response, response, { service, call });
     const window = await service.budget.responses.acquire({
       ...needed,
       connection: this.#stream.connection,
@@ -217,20 +221,20 @@ class Exchange {
       onEvicted: () => this.#stream.evict(STOPPED_READING),
     });
     try {
-      await this.#sendInPieces(response, { window, isQuick: isQuickToEncode(needed) });
+      await this.#sendInChunks(response, { window, isQuick: isQuickToEncode(needed) });
     } finally {
       window.release();
     }
   }
 
-  async #sendInPieces(
+  async #sendInChunks(
     response: Message,
     { window, isQuick }: { readonly window?: ResponseWindow; readonly isQuick?: boolean } = {},
   ): Promise<void> {
-    for (const piece of encodeInPieces(this.#route.response, response)) {
+    for (const chunk of encodeInPieces(this.#route.response, response)) {
       window?.onBlocked();
       // Await only if blocked, so that chunks that need not wait share a socket write.
-      const blocked = piece === null ? null : this.#stream.send(piece);
+      const blocked = chunk === null ? null : this.#stream.send(chunk);
       if (blocked !== null) await blocked;
       window?.onTaken();
       if (this.#stream.failure !== null) return;
@@ -244,7 +248,7 @@ class Exchange {
    */
   #mustPause(sizeBytes: number): boolean {
     this.#workBytes += sizeBytes + MESSAGE_WORK_BYTES;
-    if (this.#workBytes < PIECE_BYTES) return false;
+    if (this.#workBytes < CHUNK_BYTES) return false;
     this.#workBytes = 0;
     return true;
   }
@@ -284,4 +288,4 @@ const STOPPED_READING = new GrpcError(
   STATUS.unavailable,
   "grpc: the client stopped reading a response, and other responses needed its memory",
 );
-const refuseSecond = () => Promise.reject(NOT_ONE_MESSAGE);
+const refuseSecondMessage = () => Promise.reject(NOT_ONE_MESSAGE);

@@ -4,13 +4,13 @@
 import { JsonInput } from "../../json/json_input.ts";
 import { ExactNumber } from "../../json/raw_json.ts";
 import {
+  CHUNK_BYTES,
   type Field,
   int64Of,
   isWritten,
   type Message,
   type MessageType,
   pagesOf,
-  PIECE_BYTES,
   sizeOf,
 } from "./message_type.ts";
 import { PagedList } from "./paged_list.ts";
@@ -59,8 +59,8 @@ function messageOf(type: MessageType, json: unknown): Message | undefined {
   for (const [name, value] of Object.entries(json as object)) {
     const field = type.byJsonName.get(name);
     if (field === undefined || value === null) continue;
-    if (field.isMember && member !== null) fail(`The field ${name} excludes ${member.jsonName}`);
-    if (field.isMember) member = field;
+    if (field.isInOneof && member !== null) fail(`The field ${name} excludes ${member.jsonName}`);
+    if (field.isInOneof) member = field;
     const invalid = () => fail(`The field ${name} has an invalid value`);
     message[field.name] = !field.isList
       ? valueOf(field, value) ?? invalid()
@@ -120,18 +120,18 @@ function fail(reason: string): never {
  * little time to write. A chunk may be empty.
  */
 export function* jsonPieces(type: MessageType, message: Message): Generator<string> {
-  let piece = "";
+  let chunk = "";
   for (const part of partsOf(type, message)) {
-    if (part !== null && (piece += part).length < PIECE_BYTES) continue;
-    yield piece;
-    piece = "";
+    if (part !== null && (chunk += part).length < CHUNK_BYTES) continue;
+    yield chunk;
+    chunk = "";
   }
-  if (piece !== "") yield piece;
+  if (chunk !== "") yield chunk;
 }
 
 /** Yields the parts of a message, and null after each page of a paged list. */
 function* partsOf(type: MessageType, message: Message): Generator<string | null> {
-  if (sizeOf(type, message) <= PIECE_BYTES) {
+  if (sizeOf(type, message) <= CHUNK_BYTES) {
     return yield JSON.stringify(objectOf(type, message));
   }
   yield "{";
@@ -158,7 +158,7 @@ function* partsOf(type: MessageType, message: Message): Generator<string | null>
 
 function* base64Parts(bytes: Uint8Array): Generator<string> {
   // A multiple of three bytes needs no padding.
-  const partBytes = PIECE_BYTES / 4 * 3;
+  const partBytes = CHUNK_BYTES / 4 * 3;
   yield '"';
   for (let at = 0; at < bytes.length; at += partBytes) {
     yield bytes.subarray(at, at + partBytes).toBase64();

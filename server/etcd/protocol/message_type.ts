@@ -30,7 +30,7 @@ export interface Field {
   readonly kind: "int64" | "uint64" | "bool" | "enum" | "bytes" | "string" | "message";
   readonly isList: boolean;
   /** Whether it is a member of the message's `oneof`. Such a field is written even if it is zero. */
-  readonly isMember: boolean;
+  readonly isInOneof: boolean;
   /** The type of its values, if they are messages. */
   readonly type: MessageType | null;
   /** The names of its values in their order, if they are of an enumeration. */
@@ -41,7 +41,7 @@ export interface Field {
 export const WIRE = { varint: 0, delimited: 2 } as const;
 
 /** Large messages are encoded and sent in chunks of about this size. */
-export const PIECE_BYTES = 65_536;
+export const CHUNK_BYTES = 65_536;
 
 const types = new Map<MessageName, MessageType>();
 
@@ -53,23 +53,23 @@ export function typeOf(name: MessageName): MessageType {
   // Cached before its fields are resolved, since types are recursive: a transaction contains
   // transactions.
   types.set(name, type);
-  for (const [fieldName, declared] of Object.entries<Declared>(MESSAGES[name])) {
+  for (const [fieldName, declared] of Object.entries<FieldDeclaration>(MESSAGES[name])) {
     const field = fieldOf(fieldName, declared);
     type.fields.push(field);
     type.byNumber[declared[0]] = field;
     type.byJsonName.set(field.jsonName, field);
     if (declared[2] === undefined) type.byJsonName.set(fieldName, field);
     if (field.isList) type.defaults[fieldName] = NO_ITEMS;
-    else if (!field.isMember && field.kind !== "message") {
+    else if (!field.isInOneof && field.kind !== "message") {
       type.defaults[fieldName] = DEFAULTS[field.kind];
     }
   }
   return type;
 }
 
-type Declared = readonly [number: number, type: string, jsonName?: string];
+type FieldDeclaration = readonly [number: number, type: string, jsonName?: string];
 
-function fieldOf(name: string, [number, declared, jsonName]: Declared): Field {
+function fieldOf(name: string, [number, declared, jsonName]: FieldDeclaration): Field {
   const base = declared.replace(/\[\]$|\?$/, "");
   const kind = base in MESSAGES ? "message" : base in ENUMS ? "enum" : base as Field["kind"];
   const isDelimited = kind === "message" || kind === "bytes" || kind === "string";
@@ -79,7 +79,7 @@ function fieldOf(name: string, [number, declared, jsonName]: Declared): Field {
     tag: number << 3 | (isDelimited ? WIRE.delimited : WIRE.varint),
     kind,
     isList: declared.endsWith("[]"),
-    isMember: declared.endsWith("?"),
+    isInOneof: declared.endsWith("?"),
     type: kind === "message" ? typeOf(base as MessageName) : null,
     valueNames: kind === "enum" ? Object.keys(ENUMS[base as keyof typeof ENUMS]) : [],
   };
@@ -89,7 +89,7 @@ function fieldOf(name: string, [number, declared, jsonName]: Declared): Field {
 export function isWritten(field: Field, value: unknown): boolean {
   if (value === undefined) return false;
   if (field.isList) return value instanceof PagedList || (value as readonly unknown[]).length > 0;
-  if (field.isMember || field.kind === "message") return true;
+  if (field.isInOneof || field.kind === "message") return true;
   return field.kind === "bytes" ? (value as Uint8Array | string).length > 0 : Boolean(value);
 }
 
@@ -103,15 +103,19 @@ export interface SizeLimit {
 
 /**
  * Returns the size of a message in Protocol Buffers. It is exact only up to `limit`, by default
- * `PIECE_BYTES`.
+ * `CHUNK_BYTES`.
  */
-export function sizeOf(type: MessageType, message: Message, limit: SizeLimit = PIECE): number {
+export function sizeOf(
+  type: MessageType,
+  message: Message,
+  limit: SizeLimit = CHUNK_SIZE_LIMIT,
+): number {
   let sizeBytes = 0;
   for (const field of type.fields) {
     const value = message[field.name];
     if (!isWritten(field, value)) continue;
     if (!field.isList) sizeBytes += sizeOfValue(field, value, limit);
-    else if (value instanceof PagedList) return PAGED_BYTES;
+    else if (value instanceof PagedList) return PAGED_LIST_NOMINAL_BYTES;
     else {
       for (const item of value as readonly unknown[]) {
         if (sizeBytes > limit.sizeBytesMax) break;
@@ -123,7 +127,11 @@ export function sizeOf(type: MessageType, message: Message, limit: SizeLimit = P
 }
 
 /** Returns the size of one value with its tag, as {@linkcode sizeOf} does. */
-export function sizeOfValue(field: Field, value: unknown, limit: SizeLimit = PIECE): number {
+export function sizeOfValue(
+  field: Field,
+  value: unknown,
+  limit: SizeLimit = CHUNK_SIZE_LIMIT,
+): number {
   const tagBytes = varintBytes(field.tag);
   switch (field.kind) {
     case "message":
@@ -168,7 +176,7 @@ function integerBytes(value: number | bigint): number {
  * The size that `sizeOf` reports for a message with a `PagedList`. It only marks the message as
  * large, since only the encoder measures such a list.
  */
-const PAGED_BYTES = 2 * PIECE_BYTES;
-const PIECE = { sizeBytesMax: PIECE_BYTES };
+const PAGED_LIST_NOMINAL_BYTES = 2 * CHUNK_BYTES;
+const CHUNK_SIZE_LIMIT = { sizeBytesMax: CHUNK_BYTES };
 const NO_ITEMS = Object.freeze([]);
 const DEFAULTS = { int64: 0, uint64: 0, enum: 0, bool: false, string: "", bytes: new Uint8Array() };

@@ -2,7 +2,7 @@
 //
 // To add a method:
 //
-// 1. Add a row to `METHODS`, and remove its hint from `INSTEAD`.
+// 1. Add a row to `METHODS`, and remove its hint from `UNIMPLEMENTED_HINTS`.
 // 2. Run `deno task check types`. The compiler asks for its messages in `schema.ts`, with the field
 //    numbers of etcd's `.proto`. It also asks for the method in the file of its service, and for
 //    its most expensive request in bench/isolation/etcd_cases.ts.
@@ -240,7 +240,7 @@ export type MethodName = keyof typeof METHODS;
  * command to use instead, if there is one.
  */
 export function unimplementedMessage(path: string): string {
-  const instead = INSTEAD.find(([pattern]) => pattern.test(path))?.[1];
+  const instead = UNIMPLEMENTED_HINTS.find(([pattern]) => pattern.test(path))?.[1];
   return `raftkv: ${path} is not implemented${instead === undefined ? "" : `: ${instead}`}`;
 }
 
@@ -248,7 +248,7 @@ export function unimplementedMessage(path: string): string {
  * What to use instead of the etcd methods that are not implemented. Each pattern matches both the
  * gRPC path and the gateway path.
  */
-const INSTEAD: readonly (readonly [RegExp, string])[] = [
+const UNIMPLEMENTED_HINTS: readonly (readonly [RegExp, string])[] = [
   [/member\/?add$/i, "use raftkv member add"],
   [/member\/?remove$/i, "use raftkv member remove"],
   [/member\/?promote$/i, "use raftkv member promote"],

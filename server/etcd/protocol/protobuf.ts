@@ -4,13 +4,13 @@ import protobufjs from "protobufjs/minimal.js";
 import { bytesOf, varintBytes } from "@raftkv/core/codec";
 import { PREFIX_BYTES } from "../../listener/grpc.ts";
 import {
+  CHUNK_BYTES,
   type Field,
   int64Of,
   isWritten,
   type Message,
   type MessageType,
   pagesOf,
-  PIECE_BYTES,
   sizeOf,
   sizeOfValue,
   WIRE,
@@ -61,9 +61,9 @@ class Decoder {
       if (field === undefined) reader.skipType(tag & 7, 0, tag >>> 3);
       else if (field.isList) this.#addItems(message, field, { tag, depth });
       else {
-        if (field.isMember && member !== null) delete message[member.name];
-        if (field.isMember) member = field;
-        message[field.name] = this.#value(checked(field, tag), depth);
+        if (field.isInOneof && member !== null) delete message[member.name];
+        if (field.isInOneof) member = field;
+        message[field.name] = this.#value(checkWireType(field, tag), depth);
       }
     }
     return message;
@@ -74,7 +74,7 @@ class Decoder {
     const items = message[field.name] as unknown[];
     const isPacked = tag !== field.tag && (tag & 7) === WIRE.delimited;
     const outerEnd = isPacked ? this.#enter() : 0;
-    if (!isPacked) checked(field, tag);
+    if (!isPacked) checkWireType(field, tag);
     while (!isPacked || this.#reader.pos < this.#reader.len) {
       if (--this.#itemsLeft < 0) throw ETCD_ERRORS.tooManyOperations;
       items.push(this.#value(field, depth));
@@ -121,7 +121,7 @@ class Decoder {
   }
 }
 
-function checked(field: Field, tag: number): Field {
+function checkWireType(field: Field, tag: number): Field {
   if (tag === field.tag) return field;
   throw new TypeError(`Wrong wire type ${tag & 7} for field ${field.jsonName}`);
 }
@@ -134,7 +134,7 @@ function integerOf({ low, high, unsigned }: protobufjs.Long): number | bigint {
 /** Encodes a message with its prefix; null if it is so large that it needs {@linkcode encodeInPieces}. */
 export function encode(type: MessageType, message: Message): Uint8Array | null {
   const sizeBytes = sizeOf(type, message);
-  if (sizeBytes > PIECE_BYTES) return null;
+  if (sizeBytes > CHUNK_BYTES) return null;
   writePrefix(sizeBytes);
   writeMessage(type, message);
   return writer.finish();
@@ -148,7 +148,7 @@ export function encode(type: MessageType, message: Message): Uint8Array | null {
 export function* encodeInPieces(type: MessageType, message: Message): Generator<Uint8Array | null> {
   const layout = yield* measure(type, message);
   writePrefix(layout.sizeBytes);
-  yield* writeInPieces(type, message, layout);
+  yield* writeInChunks(type, message, layout);
   if (writer.pos > 0) yield writer.finish();
 }
 
@@ -170,14 +170,14 @@ function* measure(type: MessageType, message: Message): Generator<null, Layout> 
     for (const page of pagesOf(field, value)) {
       for (const item of page) {
         let itemBytes = sizeOfValue(field, item);
-        if (itemBytes > PIECE_BYTES && field.type !== null) {
+        if (itemBytes > CHUNK_BYTES && field.type !== null) {
           const layout = yield* measure(field.type, item as Message);
           nested.set(position, layout);
           itemBytes = varintBytes(field.tag) + varintBytes(layout.sizeBytes) + layout.sizeBytes;
         }
         position++;
         sizeBytes += itemBytes;
-        if (sizeBytes - steppedBytes <= PIECE_BYTES) continue;
+        if (sizeBytes - steppedBytes <= CHUNK_BYTES) continue;
         steppedBytes = sizeBytes;
         yield null;
       }
@@ -187,7 +187,7 @@ function* measure(type: MessageType, message: Message): Generator<null, Layout> 
   return { sizeBytes, nested };
 }
 
-function* writeInPieces(
+function* writeInChunks(
   type: MessageType,
   message: Message,
   { nested }: Layout,
@@ -201,16 +201,16 @@ function* writeInPieces(
         const layout = nested.get(position++);
         if (layout !== undefined) {
           writer.uint32(field.tag).uint32(layout.sizeBytes);
-          yield* writeInPieces(field.type!, item as Message, layout);
-        } else if (item instanceof Uint8Array && item.length > PIECE_BYTES) {
+          yield* writeInChunks(field.type!, item as Message, layout);
+        } else if (item instanceof Uint8Array && item.length > CHUNK_BYTES) {
           writer.uint32(field.tag).uint32(item.length);
           yield* flush();
-          for (let at = 0; at < item.length; at += PIECE_BYTES) {
-            yield item.subarray(at, at + PIECE_BYTES);
+          for (let at = 0; at < item.length; at += CHUNK_BYTES) {
+            yield item.subarray(at, at + CHUNK_BYTES);
           }
           writer.pos = 0;
         } else writeValue(field, item);
-        if (writer.pos >= PIECE_BYTES / 2) yield* flush();
+        if (writer.pos >= CHUNK_BYTES / 2) yield* flush();
       }
       if (value instanceof PagedList) yield* flush();
     }

@@ -12,7 +12,7 @@ import type { Call } from "./service.ts";
  * Returns the memory to reserve for a response that is sent in chunks, and the data that it keeps
  * alive. The values of a read stay in the store, and so need no reservation.
  */
-export function windowOf(
+export function windowRequestOf(
   type: MessageType,
   response: Message,
   { service, call }: { readonly service: ServingNode; readonly call: Call },

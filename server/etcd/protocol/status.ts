@@ -76,7 +76,7 @@ export const ETCD_ERRORS = {
     STATUS.failedPrecondition,
     "At most 100,000 keys, or 8 MiB of keys, can be attached to a lease.",
   ),
-  alarmByHand: ownError(
+  manualAlarm: ownError(
     STATUS.unimplemented,
     "Alarms cannot be raised manually, since they follow the quota: " +
       "see `raftkv health`, and `raftkv serve --quota-bytes`.",

@@ -67,7 +67,7 @@ export class Http1Body {
         this.#next = "data end";
       }
       const isLast = this.#next === "trailers";
-      const text = input.takeText(isLast ? "empty line" : "line end", TEXT_BYTES_MAX);
+      const text = input.takeText(isLast ? "empty line" : "line end", CHUNK_METADATA_BYTES_MAX);
       if (text === null) return null;
       if (isLast) {
         // The node ignores trailers, but checks that they are valid headers and do not redefine the
@@ -86,7 +86,7 @@ export class Http1Body {
     const [, digits, extensions = ""] = CHUNK_SIZE.exec(line) ?? [];
     if (digits === undefined) throw malformed("The size of a chunk is not a hexadecimal number.");
     this.#extensionBytes += extensions.length;
-    if (this.#extensionBytes > TEXT_BYTES_MAX) throw new ApiError("headers_too_large");
+    if (this.#extensionBytes > CHUNK_METADATA_BYTES_MAX) throw new ApiError("headers_too_large");
     this.#announce(parseInt(digits, 16));
     this.#next = this.#left === 0 ? "trailers" : "data";
   }
@@ -105,7 +105,7 @@ export class Http1Body {
 
   #growTo(sizeBytes: number): void {
     const announcedBytes = this.#isChunked ? Infinity : this.#sizeBytes + this.#left;
-    const wantedBytes = Math.max(sizeBytes, 2 * this.#bytes.length, FIRST_BYTES);
+    const wantedBytes = Math.max(sizeBytes, 2 * this.#bytes.length, INITIAL_BUFFER_BYTES);
     const larger = transientBytes(Math.min(announcedBytes, wantedBytes));
     larger.set(this.#bytes.subarray(0, this.#sizeBytes));
     freeBytes(this.#bytes);
@@ -122,7 +122,7 @@ export const BODY_READ_BYTES = 65_536;
  */
 const CHUNK_SIZE = /^([\da-f]+)([ \t]*;[\t\x20-\x7e\x80-\xff]*)?\r\n$/i;
 
-const FIRST_BYTES = 16_384;
+const INITIAL_BUFFER_BYTES = 16_384;
 const NO_BYTES = new Uint8Array();
 /** The size limit for the extensions of all chunks together, and also for the trailers. */
-const TEXT_BYTES_MAX = 16_384;
+const CHUNK_METADATA_BYTES_MAX = 16_384;

@@ -29,7 +29,7 @@ export class Http1Connection implements Connection {
    * A socket read that was started early, while a request was still being served, to detect a
    * disconnect.
    */
-  #early: Promise<number | null> | null = null;
+  #earlyRead: Promise<number | null> | null = null;
   #reservation: Reservation | undefined;
   /** The `whenSent` callbacks of the responses that have not been written yet. */
   readonly #unsent: (() => void)[] = [];
@@ -60,15 +60,15 @@ export class Http1Connection implements Connection {
     for (let next: Http1Request | null = null;;) {
       while (next === null) {
         if (!this.#awaitsMore()) return null;
-        if (this.#parser.takeExpectation()) await writeAll(this.#stream, CONTINUE);
+        if (this.#parser.takeExpectContinue()) await writeAll(this.#stream, CONTINUE);
         if (this.heldBytes > UNRESERVED_BYTES) {
           await (this.#reservation ??= budget?.reserve())?.ready;
         }
-        const sizeBytes = await (this.#early ?? this.#stream.read(this.#parser.space()));
-        this.#early = null;
+        const sizeBytes = await (this.#earlyRead ?? this.#stream.read(this.#parser.space()));
+        this.#earlyRead = null;
         if (this.heldBytes > 0) onReceived?.(sizeBytes ?? 0);
         this.#parser.received(sizeBytes ?? 0);
-        next = sizeBytes === null ? this.#parser.cutOff() : this.#parser.next();
+        next = sizeBytes === null ? this.#parser.takeTruncatedRequest() : this.#parser.next();
         if (sizeBytes === null && next === null) return null;
       }
       this.#reservation?.end();
@@ -116,7 +116,7 @@ export class Http1Connection implements Connection {
     const response = failureResponse(failure);
     // WebSocket is the only protocol that the node refuses here (RFC 6455, section 4.4).
     response.headers["sec-websocket-version"] = "13";
-    this.#writer.add(response, { ...CLOSING, dateText });
+    this.#writer.add(response, { ...LAST_RESPONSE_OPTIONS, dateText });
     await this.#write();
     await this.#discardRest();
   }
@@ -141,7 +141,10 @@ export class Http1Connection implements Connection {
     if (this.#begunMs === null) return this.terminate();
     this.#begunMs = null;
     const { dateText } = this.#options.clock;
-    this.#writer.add(failureResponse(new ApiError("request_timeout")), { ...CLOSING, dateText });
+    this.#writer.add(failureResponse(new ApiError("request_timeout")), {
+      ...LAST_RESPONSE_OPTIONS,
+      dateText,
+    });
     void this.#write().catch(() => {}).finally(() => this.terminate());
   }
 
@@ -188,7 +191,7 @@ export class Http1Connection implements Connection {
    * client has disconnected.
    */
   #readEarly(): Promise<number | null> {
-    return this.#early ??= this.#stream.read(this.#parser.space());
+    return this.#earlyRead ??= this.#stream.read(this.#parser.space());
   }
 
   /**
@@ -283,11 +286,13 @@ export class Http1Connection implements Connection {
     this.#isIdle = true;
     this.waitingSinceMs = clock.nowMs;
     await this.#stream.closeWrite();
-    while (await (this.#early ?? this.#stream.read(DISCARDED)) !== null) this.#early = null;
+    while (await (this.#earlyRead ?? this.#stream.read(DISCARD_BUFFER)) !== null) {
+      this.#earlyRead = null;
+    }
   }
 }
 
 const NO_BYTES = new Uint8Array();
-const DISCARDED = new Uint8Array(65_536);
-const CLOSING = { isHead: false, takesChunks: true, keepsAlive: false };
+const DISCARD_BUFFER = new Uint8Array(65_536);
+const LAST_RESPONSE_OPTIONS = { isHead: false, takesChunks: true, keepsAlive: false };
 const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");

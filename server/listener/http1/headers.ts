@@ -27,11 +27,13 @@ export function parseHeaders(lines: string): HeaderFields {
   for (let at = 0; at < lines.length;) {
     FIELD.lastIndex = at;
     const [line, name = "", value = ""] = FIELD.exec(lines) ?? [];
-    if (line === undefined) throw malformed(reasonAt(lines, at));
+    if (line === undefined) throw malformed(describeMalformedLine(lines, at));
     at += line.length;
     const key = name.toLowerCase();
     const before = headers.get(key);
-    if (before !== undefined && SINGLE.has(key)) throw malformed(`${name} appears twice.`);
+    if (before !== undefined && UNREPEATABLE_HEADERS.has(key)) {
+      throw malformed(`${name} appears twice.`);
+    }
     headers.set(key, before === undefined ? trim(value) : `${before}, ${trim(value)}`);
   }
   const host = headers.get("host");
@@ -90,7 +92,7 @@ function bodyBytesOf(headers: ReadonlyMap<string, string>): number | null {
 }
 
 /** Returns the error message for the malformed header line that begins at `at`. */
-function reasonAt(lines: string, at: number): string {
+function describeMalformedLine(lines: string, at: number): string {
   const end = lines.indexOf("\n", at);
   const line = lines.slice(at, end < 0 ? lines.length : end);
   if (/^[ \t]/.test(line)) return "A header is continued on a second line.";
@@ -119,4 +121,8 @@ function isBlank(code: number): boolean {
 const FIELD = /([\w!#$%&'*+.^`|~-]+):([\t\x20-\x7e\x80-\xff]*)\r\n/y;
 
 /** The headers that must not be repeated, because servers disagree on how to read duplicates. */
-const SINGLE: ReadonlySet<string> = new Set(["host", "content-length", "transfer-encoding"]);
+const UNREPEATABLE_HEADERS: ReadonlySet<string> = new Set([
+  "host",
+  "content-length",
+  "transfer-encoding",
+]);

@@ -61,7 +61,7 @@ export class Http1Parser {
   }
 
   /** Whether the client waits for `100 Continue` before it sends the body; true once for each request. */
-  takeExpectation(): boolean {
+  takeExpectContinue(): boolean {
     const isWaiting = this.#head !== null && this.#expectsContinue;
     this.#expectsContinue = false;
     return isWaiting;
@@ -102,7 +102,7 @@ export class Http1Parser {
    * Called at the end of the input. Returns the incomplete request with a `failure`, or null if
    * there is none.
    */
-  cutOff(): Http1Request | null {
+  takeTruncatedRequest(): Http1Request | null {
     if (this.arriving === null) return null;
     return this.#refused(new ApiError("invalid_body", "The request ended early."));
   }

@@ -30,7 +30,7 @@ export class ResponseWriter {
 
   /** Whether so much is buffered that it should be written without waiting for further responses. */
   get isFull(): boolean {
-    return sizeBytesOf(this.#parts) + this.#text.length > FULL_BYTES;
+    return sizeBytesOf(this.#parts) + this.#text.length > FLUSH_THRESHOLD_BYTES;
   }
 
   /**
@@ -46,7 +46,9 @@ export class ResponseWriter {
     else if (!takesChunks) head += "connection: keep-alive\r\n";
     if (typeof body === "string" && !isHead && this.#maybeAddAscii(head, body)) return;
     // A long text would be copied once to learn its length, and once more to join the head.
-    if (typeof body === "string" && body.length > FULL_BYTES) body = encoder.encode(body);
+    if (typeof body === "string" && body.length > FLUSH_THRESHOLD_BYTES) {
+      body = encoder.encode(body);
+    }
     if (body instanceof ReadableStream) {
       if (takesChunks) head += "transfer-encoding: chunked\r\n";
       this.#text += `${head}\r\n`;
@@ -129,35 +131,35 @@ interface SentHeader {
  * The status and headers of the previous response on any connection. Most responses begin the same
  * way, so their text is reused.
  */
-const last = { status: 0, headers: [] as SentHeader[] };
+const previousResponse = { status: 0, headers: [] as SentHeader[] };
 
 /** Returns the status line and the headers. */
 function headOf(status: number, headers: HttpResponse["headers"]): string {
-  let isSame = status === last.status;
-  last.status = 0;
+  let isSame = status === previousResponse.status;
+  previousResponse.status = 0;
   let head = status === 200
     ? "HTTP/1.1 200 OK\r\n"
     : `HTTP/1.1 ${status} ${STATUS_TEXT[status as StatusCode]}\r\n`;
   let at = 0;
   for (const name in headers) {
     const value = headers[name] ?? "";
-    const sent = last.headers[at];
+    const sent = previousResponse.headers[at];
     isSame &&= sent?.name === name && sent.value === value;
     // `join` makes one string, where `+` makes a tree that each response would walk again.
     if (isSame) head = sent!.head ??= [head, name, ": ", value, "\r\n"].join("");
     else {
       // Prevents response splitting: a line break in a value could end the headers and begin
       // another response.
-      if (NOT_IN_A_VALUE.test(value)) {
+      if (INVALID_HEADER_CHARACTER.test(value)) {
         throw new TypeError(`Cannot send the header ${name}: ${value}`);
       }
       head += `${name}: ${value}\r\n`;
-      last.headers[at] = { name, value, head: null };
+      previousResponse.headers[at] = { name, value, head: null };
     }
     at++;
   }
-  if (last.headers.length > at) last.headers.length = at;
-  last.status = status;
+  if (previousResponse.headers.length > at) previousResponse.headers.length = at;
+  previousResponse.status = status;
   return head;
 }
 
@@ -194,6 +196,6 @@ export const LAST_CHUNK: Uint8Array = Buffer.from("0\r\n\r\n");
 
 const encoder = new TextEncoder();
 const BUFFER_BYTES = 2_048;
-const FULL_BYTES = 65_536;
+const FLUSH_THRESHOLD_BYTES = 65_536;
 const LINE_END = Buffer.from("\r\n");
-const NOT_IN_A_VALUE = /[^\t\x20-\x7e\x80-\xff]/;
+const INVALID_HEADER_CHARACTER = /[^\t\x20-\x7e\x80-\xff]/;

@@ -12,19 +12,19 @@ import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "..
 import { ERROR, type Frame, u32At } from "./frames.ts";
 import { type RequestHead, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
 import {
+  ADMITTED_WINDOW_BYTES,
+  type Http2ConnectionContext,
   Http2Stream,
-  NARROW_WINDOW_BYTES,
+  NORMAL_WINDOW_BYTES,
   requestSlab,
-  type StreamOwner,
-  TIGHT_WINDOW_BYTES,
-  WIDE_WINDOW_BYTES,
+  THROTTLED_WINDOW_BYTES,
 } from "./stream.ts";
 
 /**
  * The HTTP/2 stream of one gRPC call. It splits the request into messages. The flow-control window
  * reopens as the handler consumes them, which paces the client.
  */
-export class CallStream extends Http2Stream implements GrpcStream {
+export class GrpcCallStream extends Http2Stream implements GrpcStream {
   readonly path: string;
   readonly headers: ReadonlyMap<string, string>;
   address = "";
@@ -48,7 +48,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
    * The consumed bytes that have not yet been credited to the client's flow-control window. It is
    * negative after credit in advance.
    */
-  #owedBytes = 0;
+  #uncreditedBytes = 0;
   #isRequestEnded = false;
   /** Whether the client may send the rest of a refused message, which the connection discards. */
   #isDiscarding = false;
@@ -56,7 +56,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
   #onReceived: () => void = IGNORE;
 
   constructor(
-    owner: StreamOwner,
+    owner: Http2ConnectionContext,
     { id, head }: { readonly id: number; readonly head: RequestHead },
   ) {
     super(owner, id);
@@ -78,7 +78,9 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   onData({ payload, sizeBytes }: Frame): void {
     if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
-    if (this.owner.heldBytes > heldBytesMaxOf(this.owner.budget) / 2) return this.end(TOO_MUCH);
+    if (this.owner.heldBytes > heldBytesMaxOf(this.owner.budget) / 2) {
+      return this.end(CONNECTION_MEMORY_EXCEEDED);
+    }
     if (this.#end + payload.length > this.#bytes.length) this.#grow(payload.length);
     this.#bytes.set(payload, this.#end);
     this.#end += payload.length;
@@ -134,9 +136,9 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   send(bytes: Uint8Array): Promise<void> | null {
     if (this.isClosed) return null;
-    if (!this.#isHeadSent) this.owner.output.head(this.id, HEAD, { isLast: false });
+    if (!this.#isHeadSent) this.owner.output.head(this.id, RESPONSE_HEADERS, { isLast: false });
     // A write for each small message of a busy stream would cost more than the message.
-    const isGathered = this.#isHeadSent && bytes.length < GATHERED_BYTES_MAX;
+    const isGathered = this.#isHeadSent && bytes.length < COALESCED_MESSAGE_BYTES_MAX;
     if (isGathered) this.owner.output.gather(this.owner.host.scheduler);
     this.#isHeadSent = true;
     return this.sendBody(bytes, false);
@@ -144,10 +146,10 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   end(failure: GrpcError | null): void {
     if (this.isClosed) return;
-    const block = failure === null && this.#isHeadSent ? OK : {
-      status: this.#isHeadSent ? null : HEAD.status,
+    const block = failure === null && this.#isHeadSent ? OK_TRAILERS : {
+      status: this.#isHeadSent ? null : RESPONSE_HEADERS.status,
       headers: {
-        ...this.#isHeadSent ? {} : HEAD.headers,
+        ...this.#isHeadSent ? {} : RESPONSE_HEADERS.headers,
         "grpc-status": `${failure?.code ?? STATUS.ok}`,
         "grpc-message": percentEncoded(failure?.message ?? ""),
       },
@@ -193,8 +195,9 @@ export class CallStream extends Http2Stream implements GrpcStream {
    * stream that is reset before then never closes.
    */
   #discard(sizeBytes: number, refusal: unknown): never {
-    this.#isDiscarding = !this.isClosed && !this.#isRequestEnded && sizeBytes < WIDE_WINDOW_BYTES;
-    if (this.#isDiscarding) this.widenWindow(WIDE_WINDOW_BYTES);
+    this.#isDiscarding = !this.isClosed && !this.#isRequestEnded &&
+      sizeBytes < ADMITTED_WINDOW_BYTES;
+    if (this.#isDiscarding) this.widenWindow(ADMITTED_WINDOW_BYTES);
     throw refusal;
   }
 
@@ -221,14 +224,14 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   /**
    * Waits for more data. It grants enough flow-control credit for `sizeBytes` unread bytes, even if
-   * the connection shrinks the window to `TIGHT_WINDOW_BYTES`.
+   * the connection shrinks the window to `THROTTLED_WINDOW_BYTES`.
    */
   #awaitData(sizeBytes: number): Promise<void> {
     if (this.failure !== null) throw this.failure;
-    if (this.#isRequestEnded) throw CUT_OFF;
-    if (this.#owedBytes + sizeBytes > TIGHT_WINDOW_BYTES) {
-      this.widenWindow(this.#owedBytes + sizeBytes);
-      this.#owedBytes = -sizeBytes;
+    if (this.#isRequestEnded) throw TRUNCATED_MESSAGE;
+    if (this.#uncreditedBytes + sizeBytes > THROTTLED_WINDOW_BYTES) {
+      this.widenWindow(this.#uncreditedBytes + sizeBytes);
+      this.#uncreditedBytes = -sizeBytes;
     }
     return new Promise((resolve) => this.#onReceived = resolve);
   }
@@ -254,10 +257,10 @@ export class CallStream extends Http2Stream implements GrpcStream {
       this.#start = this.#end = 0;
     }
     this.holdRequest(this.#headBytes + this.#unreadBytes);
-    this.#owedBytes += readBytes + paddingBytes;
-    if (this.#owedBytes < NARROW_WINDOW_BYTES / 2 || this.#isRequestEnded) return;
-    this.widenWindow(this.#owedBytes);
-    this.#owedBytes = 0;
+    this.#uncreditedBytes += readBytes + paddingBytes;
+    if (this.#uncreditedBytes < NORMAL_WINDOW_BYTES / 2 || this.#isRequestEnded) return;
+    this.widenWindow(this.#uncreditedBytes);
+    this.#uncreditedBytes = 0;
   }
 }
 
@@ -280,21 +283,21 @@ function percentEncoded(message: string): string {
     .replace(/[^ -$&-~]+/g, encodeURIComponent);
 }
 
-const GATHERED_BYTES_MAX = 4_096;
+const COALESCED_MESSAGE_BYTES_MAX = 4_096;
 const MESSAGE_LENGTH_MAX = 800;
 const NO_BYTES = new Uint8Array();
 const IGNORE = () => {};
 
-const HEAD = { status: 200, headers: { "content-type": "application/grpc" } };
-const OK = { status: null, headers: { "grpc-status": `${STATUS.ok}` } };
+const RESPONSE_HEADERS = { status: 200, headers: { "content-type": "application/grpc" } };
+const OK_TRAILERS = { status: null, headers: { "grpc-status": `${STATUS.ok}` } };
 
 const CANCELED = new GrpcError(STATUS.canceled, "context canceled");
-const CUT_OFF = new GrpcError(STATUS.internal, "grpc: the request ends inside a message");
+const TRUNCATED_MESSAGE = new GrpcError(STATUS.internal, "grpc: the request ends inside a message");
 const HEADERS_TOO_LARGE = new GrpcError(
   STATUS.resourceExhausted,
   "grpc: the metadata exceeds the node's --header-bytes-max",
 );
-const TOO_MUCH = new GrpcError(
+const CONNECTION_MEMORY_EXCEEDED = new GrpcError(
   STATUS.resourceExhausted,
   "grpc: the pending requests and responses of this connection take too much memory",
 );

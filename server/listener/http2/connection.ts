@@ -15,14 +15,14 @@ import {
 } from "./frames.ts";
 import { type RequestHead, requestHeadOf, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
 import { Http2Output } from "./output.ts";
-import { CallStream } from "./call_stream.ts";
+import { GrpcCallStream } from "./call_stream.ts";
 import { RequestQueue } from "./request_queue.ts";
 import { RequestStream } from "./request_stream.ts";
 import {
+  type Http2ConnectionContext,
   type Http2Stream,
-  NARROW_WINDOW_BYTES,
-  type StreamOwner,
-  TIGHT_WINDOW_BYTES,
+  NORMAL_WINDOW_BYTES,
+  THROTTLED_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
 import { ADMITTED_BYTES_MAX } from "../../flow/limits.ts";
@@ -37,7 +37,7 @@ import { applySettings, settingsOf, WINDOW_BYTES_MAX } from "./settings.ts";
  */
 export class Http2Connection implements Connection {
   readonly #socket: ByteStream;
-  readonly #owner: StreamOwner;
+  readonly #owner: Http2ConnectionContext;
   readonly #output: Http2Output;
   readonly #hpack = new HpackDecoder();
   readonly #streams = new Map<number, Http2Stream>();
@@ -59,9 +59,9 @@ export class Http2Connection implements Connection {
    */
   #receivedBytes = 0;
   /** Whether the connection has had a call of gRPC. */
-  #hasCalls = false;
+  #hasGrpcCalls = false;
   /** When the node last read bytes from the client, and whether it has sent a ping since. */
-  #heardMs = 0;
+  #lastReadMs = 0;
   #isPinged = false;
   #state: "open" | "closing" | "ended" = "open";
   /** Whether the client has broken the protocol, so that no further frame is read. */
@@ -75,7 +75,7 @@ export class Http2Connection implements Connection {
     this.#socket = socket;
     this.#windowBytes = Math.max(
       WINDOW_BYTES_MIN,
-      Math.floor(heldBytesMaxOf(options.budget) / WINDOWS),
+      Math.floor(heldBytesMaxOf(options.budget) / CONNECTION_WINDOW_DIVISOR),
     );
     this.#output = new Http2Output(socket, { clock, onWritten: () => this.#pump() });
     this.#requests = new RequestQueue(options);
@@ -86,7 +86,7 @@ export class Http2Connection implements Connection {
       largeResponses: new Semaphore(LARGE_RESPONSES_MAX),
       admittedBodies: new Semaphore(ADMITTED_BYTES_MAX),
       decoding: new Semaphore(1),
-      streamWindowBytes: NARROW_WINDOW_BYTES,
+      streamWindowBytes: NORMAL_WINDOW_BYTES,
       heldBytes: 0,
       onRequest: (stream) => this.#requests.add(stream),
       onClosed: (stream) => this.#onClosed(stream),
@@ -120,9 +120,9 @@ export class Http2Connection implements Connection {
    * be silent for days, so only a ping reveals that the client's machine is gone.
    */
   get #silentUntilMs(): number {
-    if (!this.#hasCalls) return Infinity;
+    if (!this.#hasGrpcCalls) return Infinity;
     const { idleMsMax, answerMsMax } = this.#owner.limits;
-    return this.#heardMs + idleMsMax + (this.#isPinged ? answerMsMax : 0);
+    return this.#lastReadMs + idleMsMax + (this.#isPinged ? answerMsMax : 0);
   }
 
   /**
@@ -134,7 +134,7 @@ export class Http2Connection implements Connection {
     const { headerBytesMax } = this.#owner.limits;
     // The reader allows four times the limit, so that headers somewhat beyond it still get a 431.
     const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
-    this.#sendSettings(NARROW_WINDOW_BYTES);
+    this.#sendSettings(NORMAL_WINDOW_BYTES);
     this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#windowBytes]);
     try {
       for (;;) {
@@ -142,10 +142,10 @@ export class Http2Connection implements Connection {
         // A client that does not read must not be able to ask for more.
         if (this.#output.sizeBytes > UNREAD_BYTES_MAX) await this.#output.flushed;
         const isEnded = !this.#isReading;
-        const sizeBytes = await this.#socket.read(isEnded ? DISCARDED : reader.space());
+        const sizeBytes = await this.#socket.read(isEnded ? DISCARD_BUFFER : reader.space());
         if (sizeBytes === null) return;
         if (!isEnded) reader.received(sizeBytes);
-        this.#heardMs = this.#owner.clock.nowMs;
+        this.#lastReadMs = this.#owner.clock.nowMs;
         this.#isPinged = false;
       }
     } finally {
@@ -197,12 +197,12 @@ export class Http2Connection implements Connection {
    * burst the windows shrink, so that requests wait at the client. Closing the connection's window
    * instead would also stop the requests that are already admitted.
    */
-  #fitWindows(): void {
+  #adjustStreamWindows(): void {
     const { heldBytes, streamWindowBytes, budget } = this.#owner;
-    const bytesMax = budget?.isCrowded ? NARROW_WINDOW_BYTES : heldBytesMaxOf(budget) / 16;
+    const bytesMax = budget?.isCrowded ? NORMAL_WINDOW_BYTES : heldBytesMaxOf(budget) / 16;
     const isTight =
-      heldBytes > (streamWindowBytes === TIGHT_WINDOW_BYTES ? bytesMax / 2 : bytesMax);
-    const windowBytes = isTight ? TIGHT_WINDOW_BYTES : NARROW_WINDOW_BYTES;
+      heldBytes > (streamWindowBytes === THROTTLED_WINDOW_BYTES ? bytesMax / 2 : bytesMax);
+    const windowBytes = isTight ? THROTTLED_WINDOW_BYTES : NORMAL_WINDOW_BYTES;
     if (windowBytes === streamWindowBytes || this.#state === "ended") return;
     this.#sendSettings(windowBytes);
     if (windowBytes > streamWindowBytes) return;
@@ -218,7 +218,7 @@ export class Http2Connection implements Connection {
       this.#isBroken = true;
       this.#closeStreams();
     }
-    this.#fitWindows();
+    this.#adjustStreamWindows();
     this.#pump();
     this.#requests.dispatch();
   }
@@ -261,11 +261,11 @@ export class Http2Connection implements Connection {
       return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
     }
     const isCall = this.#owner.handleGrpc !== undefined && isGrpc(head.headers);
-    if (isCall && !this.#hasCalls) {
-      this.#hasCalls = true;
-      this.#heardMs = this.#owner.clock.nowMs;
+    if (isCall && !this.#hasGrpcCalls) {
+      this.#hasGrpcCalls = true;
+      this.#lastReadMs = this.#owner.clock.nowMs;
     }
-    const stream = new (isCall ? CallStream : RequestStream)(this.#owner, { id, head });
+    const stream = new (isCall ? GrpcCallStream : RequestStream)(this.#owner, { id, head });
     this.#streams.set(id, stream);
     this.waitingSinceMs = Infinity;
     if (isLast) stream.onEnd();
@@ -280,7 +280,7 @@ export class Http2Connection implements Connection {
     this.#receivedBytes += sizeBytes;
     if (this.#receivedBytes < this.#windowBytes / 4) return;
     // The client must learn of smaller windows before it may send more.
-    this.#fitWindows();
+    this.#adjustStreamWindows();
     this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#receivedBytes]);
     this.#receivedBytes = 0;
   }
@@ -363,7 +363,7 @@ const CLOSE_WORK = 32;
  */
 const STREAMS_MAX = 16_384;
 /** A connection's flow-control window is the memory limit of all connections divided by this number. */
-const WINDOWS = 256;
+const CONNECTION_WINDOW_DIVISOR = 256;
 const WINDOW_BYTES_MIN = 131_072;
 const LARGE_RESPONSES_MAX = 4;
 /**
@@ -373,4 +373,4 @@ const LARGE_RESPONSES_MAX = 4;
 const RESERVED_BYTES = 1_048_576;
 const UNREAD_BYTES_MAX = 524_288;
 const LINGER_MS = 500;
-const DISCARDED = new Uint8Array(PAYLOAD_BYTES_MAX);
+const DISCARD_BUFFER = new Uint8Array(PAYLOAD_BYTES_MAX);

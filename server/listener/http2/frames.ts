@@ -156,13 +156,13 @@ export class FrameReader {
     if (type === FRAME.headers && (flags & FLAG.priority) !== 0) from += 5;
     const streamId = u32At(bytes, at + 5) & 0x7fff_ffff;
     const frame = { type, flags, streamId, payload: bytes.subarray(from, to), sizeBytes };
-    if (from > to || !hasItsStream(frame)) throw new Http2Error(ERROR.protocol);
-    if (!hasItsSize(frame)) throw new Http2Error(ERROR.frameSize);
+    if (from > to || !hasValidStreamId(frame)) throw new Http2Error(ERROR.protocol);
+    if (!hasValidSize(frame)) throw new Http2Error(ERROR.frameSize);
     return frame;
   }
 }
 
-function hasItsStream({ type, streamId }: Frame): boolean {
+function hasValidStreamId({ type, streamId }: Frame): boolean {
   switch (type) {
     case FRAME.data:
     case FRAME.headers:
@@ -179,7 +179,7 @@ function hasItsStream({ type, streamId }: Frame): boolean {
   }
 }
 
-function hasItsSize({ type, flags, sizeBytes }: Frame): boolean {
+function hasValidSize({ type, flags, sizeBytes }: Frame): boolean {
   switch (type) {
     case FRAME.reset:
     case FRAME.windowUpdate:

@@ -35,8 +35,8 @@ export function requestHeadOf(fields: readonly Field[], sizeBytesMax: number): R
     const before = headers.get(name);
     const isPseudo = name.startsWith(":");
     const isAllowed = isPseudo
-      ? !isPastPseudo && before === undefined && PSEUDO.has(name)
-      : !OF_CONNECTIONS.has(name) && (name !== "te" || value === "trailers");
+      ? !isPastPseudo && before === undefined && PSEUDO_HEADERS.has(name)
+      : !CONNECTION_SPECIFIC_HEADERS.has(name) && (name !== "te" || value === "trailers");
     if (!isValid || !isAllowed) return null;
     isPastPseudo ||= !isPseudo;
     headers.set(name, before === undefined ? value : `${before}, ${value}`);
@@ -57,8 +57,8 @@ function headFailureOf(headers: RequestHead["headers"], bodyBytes: number): ApiE
   return isAuthority(host) ? null : malformed("The Host header is not a host and port.");
 }
 
-const PSEUDO: ReadonlySet<string> = new Set([":method", ":scheme", ":authority", ":path"]);
-const OF_CONNECTIONS: ReadonlySet<string> = new Set([
+const PSEUDO_HEADERS: ReadonlySet<string> = new Set([":method", ":scheme", ":authority", ":path"]);
+const CONNECTION_SPECIFIC_HEADERS: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",
   "proxy-connection",

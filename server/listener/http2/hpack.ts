@@ -32,11 +32,13 @@ export class HpackDecoder {
    * @throws {DecodeError} if the block is malformed; the connection cannot go on then
    */
   decode(block: Uint8Array): readonly Field[] {
-    if (this.#last !== null && isText(block, this.#last.block)) return this.#last.fields;
+    if (this.#last !== null && equalsBinaryString(block, this.#last.block)) {
+      return this.#last.fields;
+    }
     const newest = this.#table[0];
     const sizeBytes = this.#sizeBytes;
     const fields = this.#readFields(new ByteReader(block));
-    const isRepeatable = block.length <= REPEATED_BYTES_MAX && this.#table[0] === newest &&
+    const isRepeatable = block.length <= CACHED_BLOCK_BYTES_MAX && this.#table[0] === newest &&
       this.#sizeBytes === sizeBytes;
     this.#last = isRepeatable ? { block: toBinaryString(block), fields } : null;
     return fields;
@@ -70,9 +72,9 @@ export class HpackDecoder {
   }
 
   #fieldAt(reader: ByteReader, index: number): Field {
-    const field = index <= STATIC.length
-      ? STATIC[index - 1]
-      : this.#table[index - 1 - STATIC.length];
+    const field = index <= STATIC_TABLE.length
+      ? STATIC_TABLE[index - 1]
+      : this.#table[index - 1 - STATIC_TABLE.length];
     return field ?? reader.fail("Index is not in the table");
   }
 }
@@ -85,7 +87,7 @@ export class HpackDecoder {
 export class HpackEncoder {
   /** The value of each name in the table, and the number of fields that were added before it. */
   readonly #table = new Map<string, { readonly value: string; readonly position: number }>();
-  #roomBytes = TABLE_BYTES_MAX;
+  #freeBytes = TABLE_BYTES_MAX;
   #mustClear = false;
 
   /**
@@ -95,7 +97,7 @@ export class HpackEncoder {
   limitTable(sizeBytes: number): void {
     if (sizeBytes >= TABLE_BYTES_MAX) return;
     this.#table.clear();
-    this.#roomBytes = 0;
+    this.#freeBytes = 0;
     this.#mustClear = true;
   }
 
@@ -105,7 +107,7 @@ export class HpackEncoder {
     status: number | null,
     fields: Readonly<Record<string, string>>,
   ): void {
-    if (this.#mustClear) writer.u8(NO_TABLE);
+    if (this.#mustClear) writer.u8(TABLE_SIZE_ZERO);
     this.#mustClear = false;
     if (status === 200) writer.u8(0x80 | STATUS_200_INDEX);
     else if (status !== null) this.#writeField(writer, ":status", `${status}`);
@@ -116,15 +118,15 @@ export class HpackEncoder {
     const known = this.#table.get(name);
     if (known === undefined) {
       const sizeBytes = sizeOf({ name, value });
-      const fits = sizeBytes <= Math.min(this.#roomBytes, INDEXED_BYTES_MAX);
+      const fits = sizeBytes <= Math.min(this.#freeBytes, INDEXED_BYTES_MAX);
       if (fits) {
-        this.#roomBytes -= sizeBytes;
+        this.#freeBytes -= sizeBytes;
         this.#table.set(name, { value, position: this.#table.size });
       }
       writer.u8(fits ? 0x40 : 0);
       writeString(writer, name);
     } else {
-      const index = STATIC.length + this.#table.size - known.position;
+      const index = STATIC_TABLE.length + this.#table.size - known.position;
       if (known.value === value) return writeInteger(writer, index, { first: 0x80, mask: 0x7f });
       writeInteger(writer, index, { first: 0, mask: 0x0f });
     }
@@ -162,7 +164,7 @@ function readString(reader: ByteReader): string {
     : decodeHuffman(bytes) ?? reader.fail("Huffman code is invalid");
 }
 
-function isText(bytes: Uint8Array, text: string): boolean {
+function equalsBinaryString(bytes: Uint8Array, text: string): boolean {
   if (bytes.length !== text.length) return false;
   for (let at = 0; at < bytes.length; at++) if (bytes[at] !== text.charCodeAt(at)) return false;
   return true;
@@ -176,17 +178,17 @@ function sizeOf({ name, value }: Pick<Field, "name" | "value">): number {
  * The HPACK instruction that sets the dynamic table's size to 0, which satisfies any limit of the
  * client.
  */
-const NO_TABLE = 0x20;
+const TABLE_SIZE_ZERO = 0x20;
 const STATUS_200_INDEX = 8;
 const INDEXED_BYTES_MAX = 256;
-const REPEATED_BYTES_MAX = 256;
+const CACHED_BLOCK_BYTES_MAX = 256;
 const TABLE_BYTES_MAX = 4_096;
 const NAME = /^:?[a-z\d_!#$%&'*+.^`|~-]{1,256}$/;
 const BAD_VALUE = /[^\t\x20-\x7e\x80-\xff]|^[ \t]|[ \t]$/;
 
 /** The static table (appendix A). */
 // deno-fmt-ignore
-const STATIC: readonly Field[] = [
+const STATIC_TABLE: readonly Field[] = [
   ":authority", ":method=GET", ":method=POST", ":path=/", ":path=/index.html", ":scheme=http",
   ":scheme=https", ":status=200", ":status=204", ":status=206", ":status=304", ":status=400",
   ":status=404", ":status=500", "accept-charset", "accept-encoding=gzip, deflate",

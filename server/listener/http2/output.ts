@@ -3,7 +3,7 @@
 import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";
 import { freeBytes } from "@raftkv/core/internal";
-import { SMALL_BYTES, withRoom } from "../joined_parts.ts";
+import { SELF_GROWING_BYTES_MAX, withCapacity } from "../joined_parts.ts";
 import { type CoarseClock, end, writeAll } from "../connection.ts";
 import { HpackEncoder } from "./hpack.ts";
 import { FLAG, FRAME, type Frame, HEAD_BYTES, PAYLOAD_BYTES_MAX } from "./frames.ts";
@@ -26,14 +26,14 @@ export class Http2Output {
   readonly #socket: ByteStream;
   readonly #clock: CoarseClock;
   readonly #onWritten: () => void;
-  #filling = new ByteWriter(FIRST_BYTES);
-  #spare = new ByteWriter(FIRST_BYTES);
+  #filling = new ByteWriter(INITIAL_BUFFER_BYTES);
+  #spare = new ByteWriter(INITIAL_BUFFER_BYTES);
   /**
    * The `confirm` callbacks that wait for the next ping, and those of each ping in flight, oldest
    * first.
    */
-  #unpinged: (() => void)[] = [];
-  readonly #pinged: (readonly (() => void)[])[] = [];
+  #awaitingPing: (() => void)[] = [];
+  readonly #awaitingPong: (readonly (() => void)[])[] = [];
   /**
    * Set by `gather`. After the next write, further frames then wait for the end of the event-loop turn.
    */
@@ -71,7 +71,7 @@ export class Http2Output {
 
   /** Queues a frame, and schedules a write. */
   frame({ type, flags, streamId }: FrameHead, payload: Uint8Array): void {
-    const writer = this.#filling = withRoom(this.#filling, HEAD_BYTES + payload.length);
+    const writer = this.#filling = withCapacity(this.#filling, HEAD_BYTES + payload.length);
     writeU32(writer, payload.length << 8 | type);
     writer.u8(flags);
     writeU32(writer, streamId);
@@ -113,7 +113,7 @@ export class Http2Output {
    * ping that follows them.
    */
   confirm(onRead: () => void): void {
-    this.#unpinged.push(onRead);
+    this.#awaitingPing.push(onRead);
   }
 
   /**
@@ -122,27 +122,29 @@ export class Http2Output {
    */
   ping(): void {
     this.control({ type: FRAME.ping, streamId: 0 }, [0, 0]);
-    this.#pinged.push(this.#unpinged);
-    this.#unpinged = [];
+    this.#awaitingPong.push(this.#awaitingPing);
+    this.#awaitingPing = [];
   }
 
   /** Handles the acknowledgement of the oldest ping in flight. */
   onPong(): void {
-    for (const onRead of this.#pinged.shift() ?? []) onRead();
+    for (const onRead of this.#awaitingPong.shift() ?? []) onRead();
   }
 
   async #flush(): Promise<void> {
     // The other responses of a batch follow in the same round of microtasks.
     await null;
     while (this.sizeBytes > 0) {
-      if (this.#unpinged.length > 0) this.ping();
+      if (this.#awaitingPing.length > 0) this.ping();
       const leaving = this.#filling;
       this.#filling = this.#spare;
       this.writingSinceMs = this.#clock.nowMs;
       const bytes = leaving.peek(0);
       await writeAll(this.#socket, bytes).then(() => freeBytes(bytes), () => end(this.#socket));
       this.writingSinceMs = Infinity;
-      this.#spare = leaving.sizeBytes > SMALL_BYTES ? new ByteWriter(FIRST_BYTES) : leaving;
+      this.#spare = leaving.sizeBytes > SELF_GROWING_BYTES_MAX
+        ? new ByteWriter(INITIAL_BUFFER_BYTES)
+        : leaving;
       this.#spare.clear();
       this.#onWritten();
       const scheduler = this.#gathering;
@@ -160,5 +162,5 @@ function writeU32(writer: ByteWriter, value: number): void {
 }
 
 /** The initial size of each of the two write buffers. A connection reuses them while they are small. */
-const FIRST_BYTES = 1_024;
+const INITIAL_BUFFER_BYTES = 1_024;
 const scratch = new ByteWriter(1_024);

@@ -11,7 +11,7 @@ import {
   URGENT_HANDLERS_MAX,
 } from "../../flow/limits.ts";
 import type { ConnectionOptions } from "../connection.ts";
-import { isOfLease, isUrgent } from "../urgent_paths.ts";
+import { isLeasePath, isUrgentPath } from "../urgent_paths.ts";
 import type { Http2Stream } from "./stream.ts";
 
 /** The requests of one priority class. */
@@ -31,13 +31,13 @@ interface Queue {
 /** Starts the handlers of one connection, a bounded number at a time. */
 export class RequestQueue {
   readonly #options: Pick<ConnectionOptions, "host" | "admit">;
-  readonly #usual = queueWith(HANDLERS_MAX);
-  readonly #urgent = queueWith(URGENT_HANDLERS_MAX);
+  readonly #usual = createQueue(HANDLERS_MAX);
+  readonly #urgent = createQueue(URGENT_HANDLERS_MAX);
   /**
    * The lease requests, such as grants and revocations, that have not started yet. While there are
    * any, no renewal may skip the queue.
    */
-  readonly #ofLeases = new Set<Http2Stream>();
+  readonly #waitingLeaseRequests = new Set<Http2Stream>();
   /** The arrival time that all requests since the last `dispatch` share; null if there are none. */
   #arrivalMs: number | null = null;
 
@@ -48,8 +48,8 @@ export class RequestQueue {
   /** Takes a new request. The next `dispatch` may start it. */
   add(stream: Http2Stream): void {
     const nowMs = this.#arrivalMs ??= this.#options.host.clock.nowMs();
-    if (isUrgent(stream.path)) stream.overtakes = this.#ofLeases.size === 0;
-    else if (isOfLease(stream.path)) this.#ofLeases.add(stream);
+    if (isUrgentPath(stream.path)) stream.overtakes = this.#waitingLeaseRequests.size === 0;
+    else if (isLeasePath(stream.path)) this.#waitingLeaseRequests.add(stream);
     const queue = stream.overtakes ? this.#urgent : this.#usual;
     if (queue.waiting.size === 0) queue.sinceMs = nowMs;
     queue.waiting.set(stream, nowMs);
@@ -59,7 +59,7 @@ export class RequestQueue {
   delete(stream: Http2Stream): void {
     this.#usual.waiting.delete(stream);
     this.#urgent.waiting.delete(stream);
-    this.#ofLeases.delete(stream);
+    this.#waitingLeaseRequests.delete(stream);
   }
 
   /** Forgets all waiting requests. */
@@ -73,14 +73,14 @@ export class RequestQueue {
     // One probe or renewal starts at once, since the socket read that brought it was already
     // admitted. If it asked for admission again, it would wait behind all new watches.
     const urgent = this.#urgent;
-    if (!urgent.isAwaitingAdmission && startableIn(urgent) > 0) this.#start(urgent, 1);
+    if (!urgent.isAwaitingAdmission && startableCountOf(urgent) > 0) this.#start(urgent, 1);
     this.#serve(urgent);
     this.#serve(this.#usual);
     this.#arrivalMs = null;
   }
 
   #serve(queue: Queue): void {
-    for (let count; !queue.isAwaitingAdmission && (count = startableIn(queue)) > 0;) {
+    for (let count; !queue.isAwaitingAdmission && (count = startableCountOf(queue)) > 0;) {
       const admission = this.#options.admit(count * REQUEST_COST);
       if (admission === null) this.#start(queue, count);
       else void this.#startWhenAdmitted(queue, count, admission);
@@ -112,10 +112,10 @@ export class RequestQueue {
   }
 }
 
-function queueWith(freeHandlers: number): Queue {
+function createQueue(freeHandlers: number): Queue {
   return { waiting: new Map(), sinceMs: 0, freeHandlers, isAwaitingAdmission: false };
 }
 
-function startableIn({ waiting, freeHandlers }: Queue): number {
+function startableCountOf({ waiting, freeHandlers }: Queue): number {
   return Math.min(waiting.size, freeHandlers, BATCH_REQUESTS_MAX);
 }

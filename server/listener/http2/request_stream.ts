@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import { freeBytes } from "@raftkv/core/internal";
-import { withRoom } from "../joined_parts.ts";
+import { withCapacity } from "../joined_parts.ts";
 import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
 import { targetFailure, targetOf } from "../request_target.ts";
 import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
@@ -13,11 +13,11 @@ import { asciiQueryOf } from "../http1/parser.ts";
 import { ERROR, FLAG, type Frame } from "./frames.ts";
 import type { RequestHead } from "./headers.ts";
 import {
+  ADMITTED_WINDOW_BYTES,
   COPIED_BYTES_MAX,
+  type Http2ConnectionContext,
   Http2Stream,
   requestSlab,
-  type StreamOwner,
-  WIDE_WINDOW_BYTES,
 } from "./stream.ts";
 
 /** Receives a whole request, and then sends its response. */
@@ -32,7 +32,7 @@ export class RequestStream extends Http2Stream {
   #isRequestEnded = false;
   #response: "none" | "begun" | "ended" = "none";
   #reader: ReadableStreamDefaultReader<Uint8Array> | null = null;
-  #room: Promise<void> | null = null;
+  #largeResponsePermit: Promise<void> | null = null;
   #onLeft: () => void = IGNORE;
   #onResponded: () => void = IGNORE;
   #isAdmitting = false;
@@ -41,14 +41,14 @@ export class RequestStream extends Http2Stream {
   #reservation: Reservation | undefined;
 
   constructor(
-    owner: StreamOwner,
+    owner: Http2ConnectionContext,
     { id, head }: { readonly id: number; readonly head: RequestHead },
   ) {
     super(owner, id);
     this.#head = head;
     this.holdRequest(head.sizeBytes);
     this.receiveByMs = owner.clock.nowMs + owner.limits.requestMsMax;
-    if (head.failure !== null) this.#arrive(head.failure);
+    if (head.failure !== null) this.#queueForHandler(head.failure);
     else if (head.headers.get("expect")?.toLowerCase() === "100-continue") {
       owner.output.head(id, { status: 100, headers: {} }, { isLast: false });
     }
@@ -61,14 +61,14 @@ export class RequestStream extends Http2Stream {
     if (this.#failure !== null) return;
     const bodyBytes = (this.#body?.sizeBytes ?? 0) + payload.length;
     if (bodyBytes > bodyBytesMaxOf(this.#head.headers.get(":path") ?? "")) {
-      return this.#arrive(new ApiError("body_too_large"));
+      return this.#queueForHandler(new ApiError("body_too_large"));
     }
     // REFUSED_STREAM tells the client that it may safely retry the request.
     if (this.owner.heldBytes > heldBytesMaxOf(this.owner.budget) / 2) {
       return this.reset(ERROR.refusedStream);
     }
     this.#body ??= new ByteWriter(requestSlab.keep(requestSlab.reserve(payload.length)));
-    this.#body = withRoom(this.#body, payload.length);
+    this.#body = withCapacity(this.#body, payload.length);
     this.#body.raw(payload);
     this.holdRequest(this.#head.sizeBytes + bodyBytes);
   }
@@ -83,12 +83,12 @@ export class RequestStream extends Http2Stream {
     if (this.#isRequestEnded || this.isClosed) return this.reset(ERROR.streamClosed);
     this.#isRequestEnded = true;
     this.#reservation?.end();
-    this.#keepAdmitted(this.#receivedBytes);
+    this.#releaseAdmittedAbove(this.#receivedBytes);
     if (this.#response === "ended") this.close();
     if (this.#failure !== null) return;
     const sizeBytes = this.#body?.sizeBytes ?? 0;
     const announcedBytes = Number(this.#head.headers.get("content-length") ?? sizeBytes);
-    if (announcedBytes === sizeBytes) this.#arrive(null);
+    if (announcedBytes === sizeBytes) this.#queueForHandler(null);
     else this.reset(ERROR.protocol);
   }
 
@@ -101,7 +101,7 @@ export class RequestStream extends Http2Stream {
       const response = await this.owner.handle(this.#request());
       this.#body = null;
       this.holdRequest(0);
-      this.#keepAdmitted(0);
+      this.#releaseAdmittedAbove(0);
       const isHead = this.#head.headers.get(":method") === "HEAD";
       if (this.isClosed || isHead) cancelBody(response);
       if (this.isClosed) return;
@@ -133,20 +133,20 @@ export class RequestStream extends Http2Stream {
       this.reset(ERROR.internal);
     } finally {
       this.#onResponded();
-      if (this.#room !== null) this.owner.largeResponses.release();
+      if (this.#largeResponsePermit !== null) this.owner.largeResponses.release();
     }
   }
 
   expire(): void {
     if (this.#isRequestEnded || this.#failure !== null) this.reset(ERROR.cancel);
-    else this.#arrive(new ApiError("request_timeout"));
+    else this.#queueForHandler(new ApiError("request_timeout"));
   }
 
   override close(): void {
     this.#reader?.cancel().catch(IGNORE);
     this.#onLeft();
     this.#reservation?.end();
-    this.#keepAdmitted(0);
+    this.#releaseAdmittedAbove(0);
     super.close();
   }
 
@@ -171,11 +171,11 @@ export class RequestStream extends Http2Stream {
     if (this.isClosed || this.#isRequestEnded) return admittedBodies.release(sizeBytes);
     this.#admittedBytes = sizeBytes;
     if (sizeBytes > UNRESERVED_BYTES) await (this.#reservation = budget?.reserve())?.ready;
-    if (!this.isClosed) this.widenWindow(WIDE_WINDOW_BYTES);
+    if (!this.isClosed) this.widenWindow(ADMITTED_WINDOW_BYTES);
   }
 
   /** Releases this request's share of `admittedBodies` down to `bytesMax`. */
-  #keepAdmitted(bytesMax: number): void {
+  #releaseAdmittedAbove(bytesMax: number): void {
     if (this.#admittedBytes <= bytesMax) return;
     this.owner.admittedBodies.release(this.#admittedBytes - bytesMax);
     this.#admittedBytes = bytesMax;
@@ -185,7 +185,7 @@ export class RequestStream extends Http2Stream {
     return this.#head.headers.get(":path") ?? "";
   }
 
-  #arrive(failure: ApiError | null): void {
+  #queueForHandler(failure: ApiError | null): void {
     this.#failure = failure;
     this.receiveByMs = Infinity;
     this.owner.onRequest(this);
@@ -205,7 +205,7 @@ export class RequestStream extends Http2Stream {
       body: this.#failure === null && this.#body !== null ? this.#body.finish() : NO_BYTES,
       failure: this.#failure ?? targetFailure(path),
       sendHead: (head) => this.#sendHead(head),
-      awaitRoom: () => this.#room ??= this.owner.largeResponses.acquire(),
+      awaitRoom: () => this.#largeResponsePermit ??= this.owner.largeResponses.acquire(),
       whenSent: (onSent) => this.#onResponded = onSent,
       watchClient: (onLeft) => this.isClosed ? onLeft() : this.#onLeft = onLeft,
     };

@@ -7,7 +7,7 @@ import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 
 /** The state and callbacks of an HTTP/2 connection that its streams share. */
-export interface StreamOwner extends ConnectionOptions {
+export interface Http2ConnectionContext extends ConnectionOptions {
   readonly output: Http2Output;
   /** The streams with response bytes that wait for flow control, or for the socket to drain. */
   readonly blocked: Set<Http2Stream>;
@@ -34,19 +34,19 @@ export interface StreamOwner extends ConnectionOptions {
 }
 
 /** The normal flow-control window of a request stream, until the stream widens it. */
-export const NARROW_WINDOW_BYTES = 65_536;
+export const NORMAL_WINDOW_BYTES = 65_536;
 
 /**
  * The flow-control window of a request stream while its connection holds much memory. A longer
  * request waits for admission.
  */
-export const TIGHT_WINDOW_BYTES = 256;
+export const THROTTLED_WINDOW_BYTES = 256;
 
 /**
  * The flow-control window of a request body that has been admitted. Memory is bounded by the limits
  * on bodies, not by this window.
  */
-export const WIDE_WINDOW_BYTES = 67_108_864;
+export const ADMITTED_WINDOW_BYTES = 67_108_864;
 
 /** A stream copies a body up to this size if it must wait, so that its sender may reuse the memory. */
 export const COPIED_BYTES_MAX = 8_192;
@@ -60,7 +60,7 @@ export const requestSlab: ByteSlab = new ByteSlab();
  */
 export abstract class Http2Stream {
   readonly id: number;
-  protected readonly owner: StreamOwner;
+  protected readonly owner: Http2ConnectionContext;
   protected isClosed = false;
   /**
    * The fraction of the connection's `reservedBytes` that this response must leave unused, since
@@ -85,7 +85,7 @@ export abstract class Http2Stream {
    */
   overtakes = false;
 
-  constructor(owner: StreamOwner, id: number) {
+  constructor(owner: Http2ConnectionContext, id: number) {
     this.id = id;
     this.owner = owner;
   }
@@ -121,7 +121,8 @@ export abstract class Http2Stream {
    */
   protected get isConnectionStalled(): boolean {
     const { output, blocked } = this.owner;
-    return blocked.has(this) && (output.windowBytes === 0 || output.sizeBytes > WRITE_BYTES);
+    return blocked.has(this) &&
+      (output.windowBytes === 0 || output.sizeBytes > WRITE_BUFFER_BYTES_MAX);
   }
 
   /** The time after which {@linkcode Http2Stream.expire} is due. */
@@ -142,7 +143,9 @@ export abstract class Http2Stream {
         output.streamWindowBytes + this.creditBytes,
         PAYLOAD_BYTES_MAX,
       );
-      if (unsent.length > 0 && (room <= 0 || output.sizeBytes > WRITE_BYTES)) return false;
+      if (unsent.length > 0 && (room <= 0 || output.sizeBytes > WRITE_BUFFER_BYTES_MAX)) {
+        return false;
+      }
       const fits = unsent.length <= Math.max(0, room);
       const part = fits ? unsent : unsent.subarray(0, room);
       output.frame({
@@ -227,6 +230,6 @@ export abstract class Http2Stream {
 }
 
 /** Response bodies wait while the connection's write buffer holds more than this. */
-const WRITE_BYTES = 131_072;
+const WRITE_BUFFER_BYTES_MAX = 131_072;
 const NO_BYTES = new Uint8Array();
 const IGNORE = () => {};

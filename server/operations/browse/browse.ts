@@ -7,29 +7,36 @@ import { unescapeBytes } from "@raftkv/core/codec";
 import { type Key, KEY_FIRST, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 import { readChanges, readDiff } from "./changes.ts";
 import { readFolder } from "./folder.ts";
-import { foldersField, itemsFields, neighbourFields } from "./listing.ts";
-import { finderFor } from "./matcher.ts";
+import { foldersField, itemsFields, pagingFields } from "./listing.ts";
+import { valueSearcher } from "./matcher.ts";
 import { type Position, takePage } from "./paging.ts";
 import { Scan } from "./scan.ts";
 import { matchesOf } from "./search.ts";
 import { readLargest } from "./sizes.ts";
-import { bound, callOf, flag, integer, revision, rule } from "../fields.ts";
-import { RANGE, rangeOf } from "../keys.ts";
+import { bound, callOptionsOf, errorMessage, flag, integer, revision } from "../fields.ts";
+import { RANGE_FIELDS, rangeOf } from "../keys.ts";
 import { operation, type Parsed } from "../operation.ts";
-import { limit, READ, readableRevision, readCall, type ReadFields, toRead } from "../read.ts";
+import {
+  limit,
+  rangeReadPermission,
+  READ_FIELDS,
+  readableRevision,
+  readCall,
+  type ReadFields,
+} from "../read.ts";
 import type { ReadCall } from "../../service/calls/service_call.ts";
 
-const SCAN = { prefix: RANGE.prefix, revision, limit, ...READ };
+const SCAN_FIELDS = { prefix: RANGE_FIELDS.prefix, revision, limit, ...READ_FIELDS };
 const failures = ["compacted", "future_revision"] as const;
 // A page may end at a key of Deno KV or etcd, which can be longer than `bound` allows, and need not
 // be UTF-8.
-const pageBound = z.string(rule("must be a string")).transform(unescapeBytes).refine(
+const pageBound = z.string(errorMessage("must be a string")).transform(unescapeBytes).refine(
   (bytes) => bytes !== null && bytes.length <= STORED_KEY_BYTES_MAX,
-  rule("must not exceed the maximum key length"),
+  errorMessage("must not exceed the maximum key length"),
 ).transform((bytes) => bytes as Key).optional();
-const part = bound.refine((bytes) => bytes !== "", rule("must not be empty"));
+const nonEmptyBound = bound.refine((bytes) => bytes !== "", errorMessage("must not be empty"));
 
-const PAGED = {
+const PAGING_FIELDS = {
   startAfter: pageBound.meta({ description: "The `next` of the previous page." }),
   endBefore: pageBound.meta({ description: "The `previous` of the next page." }),
   details: flag.optional().meta({
@@ -37,8 +44,8 @@ const PAGED = {
   }),
 };
 
-const FOLDERS = {
-  delimiter: part.optional().meta({
+const FOLDER_FIELDS = {
+  delimiter: nonEmptyBound.optional().meta({
     description:
       "The end of a folder's name; by default `/`, except within a string of a Deno KV key.",
   }),
@@ -50,9 +57,9 @@ const FOLDERS = {
 /** Lists one page of the keys and subfolders directly below a prefix. */
 export const folder = operation("folder", {
   fields: {
-    ...SCAN,
-    ...PAGED,
-    ...FOLDERS,
+    ...SCAN_FIELDS,
+    ...PAGING_FIELDS,
+    ...FOLDER_FIELDS,
     sizes: flag.optional().meta({
       description: "Whether each folder has its sizes. The node then reads all their keys.",
     }),
@@ -64,14 +71,14 @@ export const folder = operation("folder", {
       const page = await readFolder(scan, { ...scope, ...bounds, delimiter, collapse, sizes });
       const folders = foldersField(page.children);
       const items = await itemsFields(scan, page.children, { ...scope, details });
-      return `{${folders},"count":${page.count},${items},${neighbourFields(page)}}`;
+      return `{${folders},"count":${page.count},${items},${pagingFields(page)}}`;
     });
   },
 });
 
 /** Finds the largest keys and folders. */
 export const sizes = operation("sizes", {
-  fields: { ...SCAN, ...FOLDERS },
+  fields: { ...SCAN_FIELDS, ...FOLDER_FIELDS },
   failures,
   call: ({ delimiter, collapse = false, ...request }) =>
     scanCall(request, async (scan, scope) => {
@@ -84,9 +91,9 @@ export const sizes = operation("sizes", {
 /** Searches keys and values. */
 export const search = operation("search", {
   fields: {
-    ...SCAN,
-    ...PAGED,
-    contains: part.meta({
+    ...SCAN_FIELDS,
+    ...PAGING_FIELDS,
+    contains: nonEmptyBound.meta({
       description:
         "The string to find, compared by bytes. Deno KV data is also searched as people see it.",
     }),
@@ -113,16 +120,16 @@ export const search = operation("search", {
     return scanCall(request, async (scan, scope) => {
       const wanted = { ...scope, ...bounds, contains, values, wholeKey, ignoreCase };
       const page = await takePage(matchesOf(scan, wanted), wanted);
-      const indexIn = values ? finderFor(wanted) : undefined;
+      const indexIn = values ? valueSearcher(wanted) : undefined;
       const items = await itemsFields(scan, page.entries, { ...scope, details, indexIn });
-      return `{${items},${neighbourFields(page)}}`;
+      return `{${items},${pagingFields(page)}}`;
     });
   },
 });
 
 /** Lists the latest revisions that changed keys with a prefix. */
 export const changes = operation("changes", {
-  fields: SCAN,
+  fields: SCAN_FIELDS,
   failures,
   call: (request) =>
     scanCall(
@@ -134,7 +141,7 @@ export const changes = operation("changes", {
 
 /** Lists the keys with a prefix that differ between two revisions. */
 export const diff = operation("diff", {
-  fields: { ...SCAN, from: integer(1).meta({ description: "The earlier revision." }) },
+  fields: { ...SCAN_FIELDS, from: integer(1).meta({ description: "The earlier revision." }) },
   failures,
   call: (request) =>
     scanCall(request, async (scan, { revision: to, limit }) => {
@@ -156,15 +163,19 @@ function scanCall(
   respond: (scan: Scan, scope: Scope) => Promise<string>,
 ): ReadCall {
   const { prefix = KEY_FIRST, limit = LIMITS.listItemsDefault } = request;
-  return readCall(request, toRead(rangeOf({ prefix })), async (reader, { service }) => {
-    const revision = readableRevision(reader, request.revision);
-    const scan = new Scan(reader, service, callOf(request));
-    return { json: await respond(scan, { prefix, revision, limit }), revision };
-  });
+  return readCall(
+    request,
+    rangeReadPermission(rangeOf({ prefix })),
+    async (reader, { service }) => {
+      const revision = readableRevision(reader, request.revision);
+      const scan = new Scan(reader, service, callOptionsOf(request));
+      return { json: await respond(scan, { prefix, revision, limit }), revision };
+    },
+  );
 }
 
 function boundsOf(
-  { startAfter, endBefore }: Partial<Parsed<typeof PAGED>>,
+  { startAfter, endBefore }: Partial<Parsed<typeof PAGING_FIELDS>>,
 ): Omit<Position, "limit"> {
   if (startAfter !== undefined && endBefore !== undefined) {
     throw new ApiError("invalid_argument", "Specify either startAfter or endBefore, not both.");

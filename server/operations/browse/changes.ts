@@ -43,7 +43,7 @@ export async function readDiff(
     }
   }
   const changes = keys.sort().map((key) => changeOf(view, key, { from, to }));
-  return { changes, count, ...dated(view, to) };
+  return { changes, count, ...revisionWithTime(view, to) };
 }
 
 /** Returns the last `limit` revisions up to `to` that changed the range. */
@@ -63,7 +63,7 @@ export async function readChanges(
         before: event.before?.modRevision ?? 0,
         after: event.kind === "put" ? revision : 0,
       }));
-      revisions.push({ changes, count: events.length, ...dated(view, revision) });
+      revisions.push({ changes, count: events.length, ...revisionWithTime(view, revision) });
     }
   } catch (error) {
     // The history was compacted during the scan, so the list ends here.
@@ -73,7 +73,7 @@ export async function readChanges(
 }
 
 /** Returns a revision with its time, if that is known. */
-export function dated(
+export function revisionWithTime(
   { times }: KvView,
   revision: number,
 ): { readonly revision: number; readonly timeMs?: number } {

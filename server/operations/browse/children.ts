@@ -66,11 +66,11 @@ export function folderOf(key: Key, { prefix, delimiter }: Parent): Key | null {
  * Returns the deepest folder that still contains all keys of `parent`. If there is just one key,
  * `only` is its record.
  */
-export async function innermostOf(
+export async function deepestCommonFolder(
   scan: Scan,
   parent: Parent,
 ): Promise<{ readonly prefix: Key; readonly only: KvRecord | null }> {
-  const all = { ...rangeBelow(parent.prefix), revision: parent.revision };
+  const all = { ...rangeOfPrefix(parent.prefix), revision: parent.revision };
   const first = await firstOf(scan, { ...all, descending: false });
   const last = await firstOf(scan, { ...all, descending: true });
   let { prefix } = parent;
@@ -89,14 +89,18 @@ export async function innermostOf(
  * Collapses a chain of folders that have one child each. Returns the deepest folder of the chain,
  * or its only key.
  */
-export async function collapsed(scan: Scan, child: Child, parent: Parent): Promise<Child> {
+export async function collapseSingleChildFolders(
+  scan: Scan,
+  child: Child,
+  parent: Parent,
+): Promise<Child> {
   if (child.record !== null) return child;
-  const { prefix, only } = await innermostOf(scan, { ...parent, prefix: child.key });
+  const { prefix, only } = await deepestCommonFolder(scan, { ...parent, prefix: child.key });
   return { key: only?.key ?? prefix, record: only };
 }
 
 /** Returns the range of the keys with a prefix. */
-export function rangeBelow(prefix: Key): KeyRange {
+export function rangeOfPrefix(prefix: Key): KeyRange {
   return { start: prefix, end: prefixEnd(prefix) };
 }
 
@@ -104,7 +108,7 @@ export function rangeBelow(prefix: Key): KeyRange {
  * Returns the range of the parent's keys after `after`, and after the subfolder that contains `after`.
  */
 function rangeAfter(after: Key | undefined, parent: Parent): KeyRange | null {
-  const all = rangeBelow(parent.prefix);
+  const all = rangeOfPrefix(parent.prefix);
   if (after === undefined || after < parent.prefix) return all;
   const folder = folderOf(after, parent);
   const start = folder === null ? keyAfter(after) : prefixEnd(folder);
@@ -118,7 +122,7 @@ function rangeAfter(after: Key | undefined, parent: Parent): KeyRange | null {
 function rangeBefore(before: Key, parent: Parent): KeyRange | null {
   const { prefix } = parent;
   if (before.startsWith(prefix)) return { start: prefix, end: folderOf(before, parent) ?? before };
-  return before < prefix ? null : rangeBelow(prefix);
+  return before < prefix ? null : rangeOfPrefix(prefix);
 }
 
 async function firstOf(

@@ -5,14 +5,14 @@
 import type { Key } from "@raftkv/core/kv";
 import {
   childrenOf,
-  collapsed,
+  collapseSingleChildFolders,
+  deepestCommonFolder,
   folderOf,
-  innermostOf,
   type Parent,
-  rangeBelow,
+  rangeOfPrefix,
 } from "./children.ts";
-import type { Listed } from "./listing.ts";
-import { type Neighbours, type Position, takePage } from "./paging.ts";
+import type { ListedChild } from "./listing.ts";
+import { type AdjacentPages, type Position, takePage } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 import { measureFolder } from "./sizes.ts";
 
@@ -25,8 +25,8 @@ export interface FolderRequest extends Parent, Position {
 }
 
 /** One page of a folder. */
-export interface FolderPage extends Neighbours {
-  readonly children: readonly Listed[];
+export interface FolderPage extends AdjacentPages {
+  readonly children: readonly ListedChild[];
   /** The number of all keys with the prefix. */
   readonly count: number;
 }
@@ -39,19 +39,19 @@ const KEYS_PER_CHANGE = 20;
 /**
  * How many changes `countByChanges` may read even for a tiny folder, since so few take negligible time.
  */
-const CHANGES_FREE = 16;
+const CHANGES_BUDGET_MIN = 16;
 
 /** Reads one page of a folder. */
 export async function readFolder(scan: Scan, asked: FolderRequest): Promise<FolderPage> {
-  const { prefix } = asked.collapse ? await innermostOf(scan, asked) : asked;
+  const { prefix } = asked.collapse ? await deepestCommonFolder(scan, asked) : asked;
   const request = { ...asked, prefix };
   const { entries, ...neighbours } = await takePage(childrenOf(scan, request), request);
   const folders = entries.filter(({ record }) => record === null).map(({ key }) => key);
   const wanted = { ...request, prefixes: [prefix, ...folders] };
   const counts = await countByChanges(scan, wanted) ?? await countByKeys(scan, wanted);
-  const children: Listed[] = [];
+  const children: ListedChild[] = [];
   for (const entry of entries) {
-    const child = request.collapse ? await collapsed(scan, entry, request) : entry;
+    const child = request.collapse ? await collapseSingleChildFolders(scan, entry, request) : entry;
     const sizes = request.sizes && child.record === null
       ? await measureFolder(scan, { ...request, prefix: child.key })
       : { count: counts.get(entry.key) ?? 1 };
@@ -69,11 +69,11 @@ type CountRequest = Parent & { readonly prefixes: readonly Key[] };
 async function countByChanges(scan: Scan, request: CountRequest): Promise<Counts | null> {
   const { view } = scan;
   const { prefix, prefixes, revision } = request;
-  const counts = new Map(prefixes.map((each) => [each, view.count(rangeBelow(each))]));
-  const add = adderOf(counts, request);
-  let budget = CHANGES_FREE + counts.get(prefix)! / KEYS_PER_CHANGE;
+  const counts = new Map(prefixes.map((each) => [each, view.count(rangeOfPrefix(each))]));
+  const add = countUpdater(counts, request);
+  let budget = CHANGES_BUDGET_MIN + counts.get(prefix)! / KEYS_PER_CHANGE;
   const since = { from: revision, to: view.revision };
-  for await (const { events } of scan.revisions(rangeBelow(prefix), since)) {
+  for await (const { events } of scan.revisions(rangeOfPrefix(prefix), since)) {
     budget -= events.length;
     if (budget < 0) return null;
     for (const event of events) {
@@ -87,8 +87,8 @@ async function countByChanges(scan: Scan, request: CountRequest): Promise<Counts
 async function countByKeys(scan: Scan, request: CountRequest): Promise<Counts> {
   const { prefix, prefixes, revision } = request;
   const counts = new Map(prefixes.map((each) => [each, 0]));
-  const add = adderOf(counts, request);
-  const all = { ...rangeBelow(prefix), revision, keysOnly: true, limit: 1_000 };
+  const add = countUpdater(counts, request);
+  const all = { ...rangeOfPrefix(prefix), revision, keysOnly: true, limit: 1_000 };
   for await (const page of scan.pages(all)) for (const { key } of page) add(key, 1);
   return counts;
 }
@@ -97,7 +97,7 @@ async function countByKeys(scan: Scan, request: CountRequest): Promise<Counts> {
  * Returns a function that adds `delta` to the counts of the listed folder and of the subfolder that
  * contains a key.
  */
-function adderOf(counts: Counts, request: Parent): (key: Key, delta: number) => void {
+function countUpdater(counts: Counts, request: Parent): (key: Key, delta: number) => void {
   return (key, delta) => {
     for (const prefix of [request.prefix, folderOf(key, request)]) {
       if (prefix !== null && counts.has(prefix)) counts.set(prefix, counts.get(prefix)! + delta);

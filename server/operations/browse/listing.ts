@@ -4,13 +4,13 @@ import { memoryBytesOf } from "@raftkv/core/internal";
 import { keyAfter, type KvRecord } from "@raftkv/core/kv";
 import { keyItemJson, keyJson } from "../../json/kv_json.ts";
 import type { Child } from "./children.ts";
-import type { Neighbours } from "./paging.ts";
+import type { AdjacentPages } from "./paging.ts";
 import { previewOf } from "./preview.ts";
 import type { Scan } from "./scan.ts";
 import type { Sizes } from "./sizes.ts";
 
 /** A key or folder in a listing, with its number of keys and perhaps its sizes. */
-export interface Listed extends Child {
+export interface ListedChild extends Child {
   readonly sizes: Pick<Sizes, "count"> | Sizes;
 }
 
@@ -23,7 +23,7 @@ interface ItemOptions {
 }
 
 /** Returns the JSON member `folders` of a listing. */
-export function foldersField(children: readonly Listed[]): string {
+export function foldersField(children: readonly ListedChild[]): string {
   const folders = children.filter(({ record }) => record === null).map(({ key, sizes }) =>
     `{"prefix":${keyJson(key)},${JSON.stringify(sizes).slice(1)}`
   );
@@ -51,7 +51,7 @@ export async function itemsFields(
 }
 
 /** Returns the JSON members for paging: `next`, and `previous` if there is an earlier page. */
-export function neighbourFields({ previous, next }: Neighbours): string {
+export function pagingFields({ previous, next }: AdjacentPages): string {
   const back = previous === null ? "" : `,"previous":${keyJson(previous)}`;
   return `"next":${next === null ? null : keyJson(next)}${back}`;
 }

@@ -21,7 +21,7 @@ import { readableJsonOf } from "./readable_json.ts";
 import type { Scan } from "./scan.ts";
 
 /** What a search looks for, and where. */
-export interface Wanted {
+export interface SearchCriteria {
   readonly prefix: Key;
   /** The bytes to find in the part of a key after the prefix. */
   readonly contains: Key;
@@ -34,7 +34,7 @@ export interface Wanted {
 
 /** Decides for each record whether it matches one search. */
 export class Matcher {
-  readonly #wanted: Wanted;
+  readonly #wanted: SearchCriteria;
   readonly #text: string;
   readonly #isFoundIn: (value: Uint8Array) => boolean;
   /** The search string parsed as a Deno KV key; null if it is not one. */
@@ -50,12 +50,12 @@ export class Matcher {
    */
   readonly #sharedParts: number;
 
-  constructor(wanted: Wanted) {
+  constructor(wanted: SearchCriteria) {
     this.#wanted = wanted;
     this.#text = keyText(wanted.contains);
-    const indexIn = finderFor(wanted);
+    const indexIn = valueSearcher(wanted);
     this.#isFoundIn = (value) => indexIn(value) >= 0;
-    this.#named = maybeKey(this.#text);
+    this.#named = parseDenoKeyOrNull(this.#text);
     this.#isWord = /^[\p{L}\p{N}_]+$/u.test(this.#text);
     let folders = 0;
     for (let at = 0; (at = endOfFolder(wanted.prefix, at)) > 0;) folders++;
@@ -76,8 +76,8 @@ export class Matcher {
     return readable !== null && this.#isFoundIn(readable);
   }
 
-  /** Whether {@linkcode matchesShown} may find what {@linkcode matchesStored} does not. */
-  isShownOtherwise(record: KvRecord): boolean {
+  /** Whether {@linkcode matchesDisplayed} may find what {@linkcode matchesStored} does not. */
+  mayMatchDisplayed(record: KvRecord): boolean {
     return (!this.#isWord || isSerialized(record)) && databaseOf(record.key) !== null;
   }
 
@@ -85,14 +85,14 @@ export class Matcher {
    * Whether a Deno KV record matches as it is displayed to people: its key or value contains the
    * search string, or the string spells its key or a prefix of it.
    */
-  async matchesShown(record: KvRecord, scan: Scan): Promise<boolean> {
+  async matchesDisplayed(record: KvRecord, scan: Scan): Promise<boolean> {
     await scan.maybePause();
     if (!this.#isWord && this.#matchesKey(decodeUtf8(record.key) ?? "")) return true;
     if (!this.#wanted.values) return false;
     if (!isSerialized(record) && record.value.length > PARSED_BYTES_MAX) return false;
     let text = "";
-    for (const piece of piecesOfValue(record)) {
-      if ((text += piece).length < STEP_BYTES) continue;
+    for (const chunk of piecesOfValue(record)) {
+      if ((text += chunk).length < STEP_BYTES) continue;
       if (this.#isFoundIn(encoder.encode(text))) return true;
       text = text.slice(-this.#text.length);
       await scan.maybePause();
@@ -112,7 +112,7 @@ export class Matcher {
   }
 }
 
-function maybeKey(text: string): DenoKey | null {
+function parseDenoKeyOrNull(text: string): DenoKey | null {
   try {
     return parseKey(text, ANY_DATABASE);
   } catch {
@@ -124,9 +124,11 @@ function maybeKey(text: string): DenoKey | null {
  * Returns a function that finds the offset of the search string in a value, or -1. It honours
  * `ignoreCase`.
  */
-export function finderFor({ contains, ignoreCase }: Wanted): (value: Uint8Array) => number {
-  if (!ignoreCase) return finderOf(keyToBytes(contains));
-  const indexIn = finderOf(foldCase(keyToBytes(contains)));
+export function valueSearcher(
+  { contains, ignoreCase }: SearchCriteria,
+): (value: Uint8Array) => number {
+  if (!ignoreCase) return substringSearcher(keyToBytes(contains));
+  const indexIn = substringSearcher(foldCase(keyToBytes(contains)));
   return (value) => indexIn(foldCase(value));
 }
 
@@ -135,7 +137,7 @@ export function finderFor({ contains, ignoreCase }: Wanted): (value: Uint8Array)
  * empty. It takes linear time (Knuth, Morris and Pratt). The platform's searches can take the
  * product of both lengths: seconds for one value, during which a leader sends no heartbeat.
  */
-export function finderOf(part: Uint8Array): (value: Uint8Array) => number {
+export function substringSearcher(part: Uint8Array): (value: Uint8Array) => number {
   // For each length of a partial match, the length of the next shorter one that ends with it.
   const fallbacks = new Int32Array(part.length + 1);
   function extend(matched: number, byte: number): number {

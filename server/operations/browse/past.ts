@@ -3,16 +3,21 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { type Key, type KeyChange, type KvView, STATE_VERSIONS } from "@raftkv/core/kv";
-import { enclosed, joined, startText, type TextSteps } from "../../json/chunked_text.ts";
+import {
+  joinWithCommas,
+  startText,
+  type TextSteps,
+  withPrefixAndSuffix,
+} from "../../json/chunked_text.ts";
 import { itemJson } from "../../json/kv_json.ts";
 import { integer, key, revision } from "../fields.ts";
 import { operation } from "../operation.ts";
-import { limit, READ, readableRevision, readCall } from "../read.ts";
-import { dated } from "./changes.ts";
+import { limit, READ_FIELDS, readableRevision, readCall } from "../read.ts";
+import { revisionWithTime } from "./changes.ts";
 
 /** Lists the changes of a key. */
 export const history = operation("history", {
-  fields: { key, revision, limit, ...READ },
+  fields: { key, revision, limit, ...READ_FIELDS },
   failures: ["compacted", "future_revision"],
   call: ({ key, limit = LIMITS.listItemsDefault, ...request }) =>
     readCall(request, { kind: "key", mode: "read", key }, (reader) => {
@@ -39,11 +44,11 @@ function* historyJson(
   }
   // The oldest version may have been written before the first readable revision.
   const next = change === undefined ? null : Math.max(change.revision, compactRevision);
-  const versions = yield* joined(
+  const versions = yield* joinWithCommas(
     changes,
     ({ revision, record }) =>
-      enclosed(record === null ? "null" : itemJson(record, { keysOnly: false }), [
-        `${JSON.stringify(dated(view, revision)).slice(0, -1)},"kv":`,
+      withPrefixAndSuffix(record === null ? "null" : itemJson(record, { keysOnly: false }), [
+        `${JSON.stringify(revisionWithTime(view, revision)).slice(0, -1)},"kv":`,
         "}",
       ]),
   );
@@ -64,7 +69,7 @@ export const revisionAt = operation("revisionAt", {
     agoMs: integer(0).optional().meta({
       description: "The time, in milliseconds before the present by the clocks of the members.",
     }),
-    ...READ,
+    ...READ_FIELDS,
   },
   failures: ["compacted"],
   call: ({ timeMs: given, agoMs, ...request }) => {
@@ -80,7 +85,7 @@ export const revisionAt = operation("revisionAt", {
       }
       const view = reader.view();
       const revision = timeMs >= nowMs ? view.revision : view.times.revisionAt(timeMs) ??
-        refuseTime(view, { timeMs, version: service.clusterVersion });
+        throwTimeNotInHistory(view, { timeMs, version: service.clusterVersion });
       return { json: JSON.stringify({ revision, timeMs }) };
     });
   },
@@ -92,7 +97,7 @@ export const revisionAt = operation("revisionAt", {
  */
 const FUTURE_MS_MAX = 5_000;
 
-function refuseTime(
+function throwTimeNotInHistory(
   { compactRevision, times: { earliestMs } }: KvView,
   { timeMs, version }: { readonly timeMs: number; readonly version: number },
 ): never {

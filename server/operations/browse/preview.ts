@@ -35,7 +35,7 @@ const decoder = new TextDecoder();
  * @param indexIn Finds the match of a search in a value. The preview includes it.
  */
 export function previewOf(record: KvRecord, indexIn?: (value: Uint8Array) => number): string {
-  const notation = notationOf(record);
+  const notation = denoValuePreview(record);
   if (notation !== "") return lineOf(notation, { isCut: false });
   const { value, encoding } = record;
   if (indexIn === undefined) {
@@ -76,11 +76,11 @@ function sampleOf(value: Uint8Array, { hasMatch }: { readonly hasMatch: boolean 
  * Returns the beginning of a Deno KV value in its display notation; empty for other values, and for
  * plain bytes.
  */
-function notationOf(record: KvRecord): string {
+function denoValuePreview(record: KvRecord): string {
   const { key, value } = record;
   if (value.length > PARSED_BYTES_MAX || denoKeyOf(keyText(key)) === null) return "";
   let text = "";
-  for (const piece of piecesOfValue(record)) if ((text += piece).length > SAMPLE_BYTES) break;
+  for (const chunk of piecesOfValue(record)) if ((text += chunk).length > SAMPLE_BYTES) break;
   return text.startsWith("Uint8Array") ? "" : text.slice(0, SAMPLE_BYTES);
 }
 

@@ -54,7 +54,7 @@ function codeUnitAt(json: Uint8Array, at: number): number {
 /** Writes a character of a JSON string as UTF-8, and returns its end. */
 function writeCharacter(target: Uint8Array, at: number, point: number): number {
   if (point < ASCII.length) {
-    for (const byte of SPELLINGS[point]!) target[at++] = byte;
+    for (const byte of ASCII_AS_JSON[point]!) target[at++] = byte;
     return at;
   }
   const following = point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
@@ -71,4 +71,6 @@ const LOWER_U = 0x75;
 const UTF8_LEADS = [0x00, 0xc0, 0xe0, 0xf0] as const;
 const ASCII = Array.from({ length: 0x80 }, (_, code) => String.fromCharCode(code));
 const HEX_VALUES = Uint8Array.from(ASCII, (digit) => parseInt(digit, 16));
-const SPELLINGS = ASCII.map((each) => new TextEncoder().encode(JSON.stringify(each).slice(1, -1)));
+const ASCII_AS_JSON = ASCII.map((each) =>
+  new TextEncoder().encode(JSON.stringify(each).slice(1, -1))
+);

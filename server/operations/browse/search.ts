@@ -1,12 +1,12 @@
 // Finds keys by a part of their name or value.
 
-import { type Child, rangeBelow } from "./children.ts";
-import { Matcher, type Wanted } from "./matcher.ts";
+import { type Child, rangeOfPrefix } from "./children.ts";
+import { Matcher, type SearchCriteria } from "./matcher.ts";
 import type { Position } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 
 /** A search, with the position from which to list its matches. */
-export interface SearchRequest extends Wanted, Position {
+export interface SearchRequest extends SearchCriteria, Position {
   readonly revision: number;
 }
 
@@ -19,7 +19,7 @@ export async function* matchesOf(scan: Scan, request: SearchRequest): AsyncGener
   const matcher = new Matcher(request);
   const bound = before ?? after;
   const pages = scan.pages({
-    ...rangeBelow(prefix),
+    ...rangeOfPrefix(prefix),
     ...bound === undefined ? {} : { after: bound },
     descending: before !== undefined,
     revision,
@@ -30,7 +30,7 @@ export async function* matchesOf(scan: Scan, request: SearchRequest): AsyncGener
   for await (const page of pages) {
     for (const record of page) {
       const matches = matcher.matchesStored(record) ||
-        (matcher.isShownOtherwise(record) && await matcher.matchesShown(record, scan));
+        (matcher.mayMatchDisplayed(record) && await matcher.matchesDisplayed(record, scan));
       if (matches) yield { key: record.key, record: { ...record, value: new Uint8Array() } };
     }
   }

@@ -5,10 +5,10 @@ import type { KvRecord } from "@raftkv/core/kv";
 import {
   type Child,
   childOf,
-  collapsed,
-  innermostOf,
+  collapseSingleChildFolders,
+  deepestCommonFolder,
   type Parent,
-  rangeBelow,
+  rangeOfPrefix,
 } from "./children.ts";
 import type { Scan } from "./scan.ts";
 
@@ -42,7 +42,7 @@ export async function readLargest(
   request: Parent & { readonly limit: number; readonly collapse: boolean },
 ): Promise<{ readonly total: Sizes; readonly children: readonly SizedChild[] }> {
   const { limit, collapse } = request;
-  const { prefix } = collapse ? await innermostOf(scan, request) : request;
+  const { prefix } = collapse ? await deepestCommonFolder(scan, request) : request;
   const parent = { ...request, prefix };
   const total = noSizes();
   let candidates: SizedChild[] = [];
@@ -62,7 +62,9 @@ export async function readLargest(
   }
   const children: SizedChild[] = [];
   for (const child of largestOf(candidates, limit)) {
-    children.push(collapse ? { ...child, ...await collapsed(scan, child, parent) } : child);
+    children.push(
+      collapse ? { ...child, ...await collapseSingleChildFolders(scan, child, parent) } : child,
+    );
   }
   return { total, children };
 }
@@ -76,7 +78,7 @@ function largestOf(children: SizedChild[], limit: number): SizedChild[] {
 }
 
 function pagesOf(scan: Scan, { prefix, revision }: Parent): AsyncGenerator<readonly KvRecord[]> {
-  return scan.pages({ ...rangeBelow(prefix), revision, asViews: true, limit: 1_000 });
+  return scan.pages({ ...rangeOfPrefix(prefix), revision, asViews: true, limit: 1_000 });
 }
 
 function noSizes(): Sizes {

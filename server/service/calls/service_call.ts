@@ -188,7 +188,7 @@ const ANY_TOKEN: readonly Permission[] = [{ kind: "token" }];
 const CONFIRM_MS = 1_000;
 
 /** A check of permissions that waits for the latest tokens and roles. */
-interface Confirmation {
+interface PermissionRecheck {
   readonly needs: readonly Permission[];
   /** The failure of the permission check on the node's current state; null if it passed. */
   readonly denial: ApiError | null;
@@ -201,7 +201,7 @@ interface Confirmation {
  */
 function confirmPermissions(
   service: TokenChecker,
-  { needs, denial, timeoutMs }: Confirmation,
+  { needs, denial, timeoutMs }: PermissionRecheck,
   pending: PendingCall<void>,
 ): void {
   const { guard } = service;
@@ -250,7 +250,9 @@ function run<Result>(
   const reject = (thrown: unknown) => pending.reject(thrown);
   switch (call.kind) {
     case "propose": {
-      if (call.precheck !== undefined && maybeEndEarly(service, call.precheck, pending)) return;
+      if (call.precheck !== undefined && maybeEndAtPrecheck(service, call.precheck, pending)) {
+        return;
+      }
       const { command, respond, timeoutMs, explain = false } =
         call.atDate?.(service.guard.dateMs()) ?? call;
       const { client } = pending;
@@ -276,7 +278,7 @@ function run<Result>(
 }
 
 /** Ends a call whose precheck throws or has a response. Returns whether it did. */
-function maybeEndEarly<Result>(
+function maybeEndAtPrecheck<Result>(
   service: StoreService,
   precheck: (context: CallContext) => Result | null,
   pending: PendingCall<Result>,
@@ -381,7 +383,7 @@ function finish<Result>(
 }
 
 /** Throws a `TypeError` for a result of a kind that its command can never have. */
-export function unexpected(result: Accepted): never {
+export function throwUnexpectedResult(result: Accepted): never {
   throw new TypeError(`Cannot use the result of a command: It is of kind ${result.kind}`);
 }
 

@@ -92,8 +92,8 @@ export class NodeReports implements ReportService {
     if (service.lacksMemory(id)) return "quota";
     if (!candidates.some((candidate) => candidate.id === id)) return undefined;
     // The leader records the incarnation of a node when it has reached it.
-    const isMet = members.find((member) => member.id === id)?.incarnation !== undefined;
-    return isMet && replica.reports.has(id) ? "log" : "connection";
+    const leaderHasReached = members.find((member) => member.id === id)?.incarnation !== undefined;
+    return leaderHasReached && replica.reports.has(id) ? "log" : "connection";
   }
 
   #expiringTokens(mayListTokens: boolean): Pick<ClusterStatusAnswer, "expiringTokens"> {

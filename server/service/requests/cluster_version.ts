@@ -20,7 +20,7 @@ export interface ClusterVersionOptions {
 }
 
 /** A write that waits until the cluster has reached the version that it needs. */
-interface Waiting extends Callbacks<TimeLimit> {
+interface WaitingWrite extends Callbacks<TimeLimit> {
   readonly version: number;
   readonly sinceMs: number;
   readonly timeoutMs: number;
@@ -32,7 +32,7 @@ const WAITING_MAX = 256;
 /** The version of the cluster, as one node sees it. */
 export class ClusterVersion {
   readonly #options: ClusterVersionOptions;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new Set<WaitingWrite>();
 
   constructor(options: ClusterVersionOptions) {
     this.#options = options;

@@ -66,13 +66,13 @@ export class ConsistentReads {
     }
     const mode = consistency === "lease" ? "lease" : "linearizable";
     this.#node.readIndex(mode, options, {
-      resolve: (moments) => {
-        this.#freshAtMs = Math.max(this.#freshAtMs, moments.askedAtMs);
+      resolve: (timings) => {
+        this.#freshAtMs = Math.max(this.#freshAtMs, timings.askedAtMs);
         const served = (): ResponseInfo => ({
           // A lease read that a quorum has confirmed is reported as linearizable.
-          consistency: moments.proof === "lease" ? "lease" : "linearizable",
+          consistency: timings.proof === "lease" ? "lease" : "linearizable",
           ...(options.explain === true
-            ? { spans: readSpans(moments, { startMs, endMs: this.#node.host.clock.nowMs() }) }
+            ? { spans: readSpans(timings, { startMs, endMs: this.#node.host.clock.nowMs() }) }
             : {}),
         });
         this.#whenReached({ wanted, options, startMs }, callbacks, served);

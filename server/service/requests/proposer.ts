@@ -98,7 +98,7 @@ export class Proposer {
       case "lease_revoke":
         return this.#write({
           ...proposal,
-          callbacks: followedBy(callbacks, renewals.onChange(command.lease)),
+          callbacks: withEndCallback(callbacks, renewals.onChange(command.lease)),
         });
       default:
         return this.#write(proposal);
@@ -113,7 +113,7 @@ export class Proposer {
     renewals.flush();
     const onEnd = queue.maybePass(cost, options.client ?? options.connection);
     if (onEnd === null) return queue.add(this.#queued(encoded, { options, cost }));
-    const { resolve, reject } = followedBy(encoded, onEnd);
+    const { resolve, reject } = withEndCallback(encoded, onEnd);
     requests.send(options, { inputOf: encoded.inputOf, resolve, reject });
     this.listeners.onProposed(command);
   }
@@ -169,7 +169,10 @@ export class Proposer {
             if (cost < 2 * PROPOSED_COST_MAX || requests.isStopping) onEnd();
             // The other nodes apply this costly entry only now. Without a delay before the next
             // one, a cheap write would wait behind two such entries.
-            else clock.setTimer(Math.min(clock.nowMs() - startMs, SLEEP_MS_MAX), onEnd);
+            else {clock.setTimer(
+                Math.min(clock.nowMs() - startMs, COSTLY_WRITE_DELAY_MS_MAX),
+                onEnd,
+              );}
           };
           if (cost < PROPOSED_COST_MAX || requests.isStopping) respond();
           // Defer the response: building it may be as much work as applying the entry was.
@@ -189,7 +192,10 @@ export class Proposer {
 }
 
 /** Wraps callbacks so that `onEnd` runs after either of them. */
-function followedBy<Result>(callbacks: Callbacks<Result>, onEnd: () => void): Callbacks<Result> {
+function withEndCallback<Result>(
+  callbacks: Callbacks<Result>,
+  onEnd: () => void,
+): Callbacks<Result> {
   return {
     resolve: (result, served) => {
       callbacks.resolve(result, served);
@@ -203,4 +209,4 @@ function followedBy<Result>(callbacks: Callbacks<Result>, onEnd: () => void): Ca
 }
 
 /** The longest delay before the write queue goes on after one of the costliest writes. */
-const SLEEP_MS_MAX = 50;
+const COSTLY_WRITE_DELAY_MS_MAX = 50;

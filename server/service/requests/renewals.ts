@@ -117,28 +117,29 @@ export class Renewals {
     this.#lastRenewalMs.set(connection, nowMs);
     if (nowMs - lastMs < 2 * heartbeatMs || !this.#countArrival(nowMs)) return false;
     const term = termOf(lease);
-    const spareMs = SPARE_HEARTBEATS * heartbeatMs;
+    const spareMs = HEARTBEATS_LEFT_TO_HOLD * heartbeatMs;
     return term !== null && term.leftMs >= Math.max(term.ttlMs / 2, spareMs) &&
       deadlineMs - nowMs >= spareMs;
   }
 
   /** Counts a renewal, and returns whether they arrive fast enough to be worth batching. */
   #countArrival(nowMs: number): boolean {
-    const leaked = MANY_IN_A_HEARTBEAT * (nowMs - this.#recentAtMs) / this.#options.heartbeatMs;
-    this.#recent = Math.min(Math.max(0, this.#recent - leaked) + 1, 2 * RECENT_MIN);
+    const leaked = RENEWALS_DRAINED_PER_HEARTBEAT * (nowMs - this.#recentAtMs) /
+      this.#options.heartbeatMs;
+    this.#recent = Math.min(Math.max(0, this.#recent - leaked) + 1, 2 * RENEWAL_BATCHING_THRESHOLD);
     this.#recentAtMs = nowMs;
-    return this.#recent >= RECENT_MIN;
+    return this.#recent >= RENEWAL_BATCHING_THRESHOLD;
   }
 }
 
 /**
  * How many renewals drain from the leaky bucket per heartbeat interval. Batching begins once
- * `RECENT_MIN` more have arrived than this rate accounts for.
+ * `RENEWAL_BATCHING_THRESHOLD` more have arrived than this rate accounts for.
  */
-const MANY_IN_A_HEARTBEAT = 2;
-const RECENT_MIN = 8;
+const RENEWALS_DRAINED_PER_HEARTBEAT = 2;
+const RENEWAL_BATCHING_THRESHOLD = 8;
 /**
  * A renewal is held only if both its lease and its request's timeout have at least this many
  * heartbeat intervals left.
  */
-const SPARE_HEARTBEATS = 10;
+const HEARTBEATS_LEFT_TO_HOLD = 10;

@@ -8,7 +8,7 @@ import { STEP_WORK } from "../../steps.ts";
 import { countBefore } from "./range_index.ts";
 
 /** The changes of a run of consecutive revisions, sorted by key. */
-interface Span {
+interface IndexedRevisionSpan {
   readonly first: number;
   /** The first revision after the span. */
   readonly end: number;
@@ -19,7 +19,7 @@ interface Span {
 }
 
 /** The result of `ChangeIndex.skip`: where the watch goes on, and how much work the search took. */
-export interface Skip {
+export interface SkipResult {
   /** No revision before this one has changed the range. */
   readonly next: number;
   readonly work: number;
@@ -32,7 +32,7 @@ export interface Skip {
 export class ChangeIndex {
   readonly #history: Pick<EventHistory, "keysAt">;
   /** The indexed spans, in the order of their revisions. They do not overlap. */
-  #spans: Span[] = [];
+  #spans: IndexedRevisionSpan[] = [];
 
   constructor(history: Pick<EventHistory, "keysAt">) {
     this.#history = history;
@@ -45,7 +45,7 @@ export class ChangeIndex {
   skip(
     range: KeyRange,
     { from, through }: { readonly from: number; readonly through: number },
-  ): Skip {
+  ): SkipResult {
     if (through - from < REVISIONS_MIN) return { next: from, work: 0 };
     const at = countWhile(this.#spans, ({ end }) => end <= from);
     let span = this.#spans[at];
@@ -73,7 +73,7 @@ export class ChangeIndex {
    * Builds a span from revision `first` on, with at most `STEP_WORK` revisions and changes. A
    * revision with more changes is in no span, since its own keys are already sorted.
    */
-  #read(first: number, endMax: number): Span {
+  #read(first: number, endMax: number): IndexedRevisionSpan {
     const changes: { key: Key; revision: number }[] = [];
     let revision = first;
     for (; revision < Math.min(endMax, first + STEP_WORK); revision++) {

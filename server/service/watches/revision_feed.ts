@@ -208,7 +208,7 @@ export class RevisionFeed {
       for (const session of this.sessions) session.checkToken();
     }
     if (nowMs < this.#trimAtMs) return;
-    this.#trimAtMs = nowMs + SHARED_MS_MAX;
+    this.#trimAtMs = nowMs + SHARED_CACHE_MS_MAX;
     this.shared.trim(0);
     this.#quietSpans.trim(0);
     this.changes.clear();
@@ -235,9 +235,11 @@ export class RevisionFeed {
     this.#isWaking = true;
     while (this.#index.size > 0 && this.wokenRevision < this.revision) {
       const revision = this.wokenRevision + 1;
-      for (const page of this.#index.matching(this.history.keysAt(revision), WOKEN_MAX)) {
+      for (
+        const page of this.#index.matching(this.history.keysAt(revision), WATCHES_WOKEN_PER_STEP)
+      ) {
         for (const watch of page) this.#wakeWatch(watch, revision);
-        yield 1 + STEP_WORK * page.length / WOKEN_MAX;
+        yield 1 + STEP_WORK * page.length / WATCHES_WOKEN_PER_STEP;
       }
       this.wokenRevision = revision;
     }
@@ -255,9 +257,9 @@ export class RevisionFeed {
 }
 
 /** The longest time for which a finished message, or a pass over the history, is shared. */
-const SHARED_MS_MAX = 5_000;
+const SHARED_CACHE_MS_MAX = 5_000;
 /** The interval of the check for expired tokens. */
 const TOKEN_CHECK_MS = 500;
 const RESUMED_AT_ONCE_MAX = 32;
 /** The maximum number of watches that are woken in one step. */
-const WOKEN_MAX = 256;
+const WATCHES_WOKEN_PER_STEP = 256;

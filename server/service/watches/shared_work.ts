@@ -3,7 +3,7 @@
 import { type RunOptions, runSteps, type Steps, workOfBytes } from "../../steps.ts";
 
 /** The result of a computation, and the work units that it took. */
-interface Built<Result> {
+interface ComputedResult<Result> {
   readonly result: Result;
   readonly work: number;
 }
@@ -14,9 +14,9 @@ interface Built<Result> {
  */
 export class SharedWork {
   readonly #options: RunOptions;
-  readonly #results = new Map<string, Promise<Built<unknown>>>();
+  readonly #results = new Map<string, Promise<ComputedResult<unknown>>>();
   /** The finished results, oldest first. */
-  readonly #finished = new Map<string, Built<unknown>>();
+  readonly #finished = new Map<string, ComputedResult<unknown>>();
   #weight = 0;
 
   constructor(options: RunOptions) {
@@ -24,17 +24,17 @@ export class SharedWork {
   }
 
   /** Returns the cached result for a name, if its computation has finished. */
-  finished<Result>(name: string): Built<Result> | undefined {
-    return this.#finished.get(name) as Built<Result> | undefined;
+  finished<Result>(name: string): ComputedResult<Result> | undefined {
+    return this.#finished.get(name) as ComputedResult<Result> | undefined;
   }
 
   /**
    * Runs a computation in steps, or returns the promise of the one that another caller has started
    * under the same name.
    */
-  run<Result>(name: string, steps: Steps<Result>): Promise<Built<Result>> {
+  run<Result>(name: string, steps: Steps<Result>): Promise<ComputedResult<Result>> {
     const begin = () => runSteps(this.#count(name, steps), this.#options);
-    return this.#results.getOrInsertComputed(name, begin) as Promise<Built<Result>>;
+    return this.#results.getOrInsertComputed(name, begin) as Promise<ComputedResult<Result>>;
   }
 
   /** Evicts the oldest cached results until the total weight of the rest is at most `weightMax`. */
@@ -47,7 +47,7 @@ export class SharedWork {
     }
   }
 
-  *#count<Result>(name: string, steps: Steps<Result>): Steps<Built<Result>> {
+  *#count<Result>(name: string, steps: Steps<Result>): Steps<ComputedResult<Result>> {
     let work = 0;
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) {

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { ApiError } from "@raftkv/core/api";
 import { ExactNumber, RawJson } from "../../../server/json/raw_json.ts";
 import { JsonBuilder, REQUEST_PARTS_MAX } from "../../../server/json/json_builder.ts";
-import { JsonInput, SLICE_UNITS } from "../../../server/json/json_input.ts";
+import { JsonInput, SLICE_CHARACTERS } from "../../../server/json/json_input.ts";
 import { BODY_DEPTH_MAX, JsonReader } from "../../../server/json/json_reader.ts";
 import { storedValueOf } from "../../../server/json/stored_value.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
@@ -210,9 +210,9 @@ Deno.test(
       const sink = { onOpen: see, onClose: nothing, onPart: see, onName: see, onString: see };
       const reader = new JsonReader(body, { ...sink, onNumber: see, onLiteral: nothing });
       let slices = 1;
-      while (!reader.read(SLICE_UNITS)) slices++;
-      assert(longest <= SLICE_UNITS, `${name}: ${longest}`);
-      assertEquals(slices, Math.ceil(body.length / SLICE_UNITS), name);
+      while (!reader.read(SLICE_CHARACTERS)) slices++;
+      assert(longest <= SLICE_CHARACTERS, `${name}: ${longest}`);
+      assertEquals(slices, Math.ceil(body.length / SLICE_CHARACTERS), name);
       const { request } = appUnderTest();
       const answer = await request("/v1/txn", { method: "POST", body });
       if (status === 200) assertEquals(answer.status, 200, name);
@@ -246,7 +246,7 @@ function verdictOf(text: string, { units, wantsText }: { units: number; wantsTex
 }
 
 function assertSameVerdict(text: string, units: number): void {
-  const expected = verdictOf(text, { units: SLICE_UNITS, wantsText: false });
+  const expected = verdictOf(text, { units: SLICE_CHARACTERS, wantsText: false });
   assertEquals(verdictOf(text, { units, wantsText: true }), expected, text);
 }
 
@@ -256,7 +256,7 @@ Deno.test(
   () => {
     const filler = fc.tuple(fc.constantFrom("a", "é", "😀", "\\n"), fc.nat(1_200))
       .map(([unit, count]) => `"${unit.repeat(count)}"`);
-    const units = fc.constantFrom(1, 7, 300, SLICE_UNITS);
+    const units = fc.constantFrom(1, 7, 300, SLICE_CHARACTERS);
     fc.assert(
       fc.property(filler, fc.oneof(someJson, nearlyJson), units, (first, text, units) => {
         assertSameVerdict(`[${first},${text}]`, units);
@@ -291,9 +291,9 @@ Deno.test(
     ];
     for (const text of values.flatMap((value) => [`[${value},1]`, `{"\\t":${value},"":1}`])) {
       for (let at = 0; at <= text.length; at++) {
-        assertSameVerdict(text.slice(0, at), SLICE_UNITS);
+        assertSameVerdict(text.slice(0, at), SLICE_CHARACTERS);
         for (const each of characters) {
-          assertSameVerdict(text.slice(0, at) + each + text.slice(at), SLICE_UNITS);
+          assertSameVerdict(text.slice(0, at) + each + text.slice(at), SLICE_CHARACTERS);
         }
       }
     }

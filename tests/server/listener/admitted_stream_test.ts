@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { BYTES_PER_COST, READ_COST } from "../../../server/flow/limits.ts";
-import { AdmittedStream } from "../../../server/listener/admitted_stream.ts";
+import { AdmissionControlledStream } from "../../../server/listener/admitted_stream.ts";
 
 const ENDLESS = {
   read: (space: Uint8Array) => Promise.resolve(space.length),
@@ -9,16 +9,16 @@ const ENDLESS = {
   close() {},
 };
 
-Deno.test("AdmittedStream charges each read a base cost plus a cost proportional to its bytes", async () => {
+Deno.test("AdmissionControlledStream charges each read a base cost plus a cost proportional to its bytes", async () => {
   const costs: number[] = [];
-  const stream = new AdmittedStream(ENDLESS, (cost) => (costs.push(cost), null));
+  const stream = new AdmissionControlledStream(ENDLESS, (cost) => (costs.push(cost), null));
   for (const units of [1, 100]) await stream.read(new Uint8Array(units * BYTES_PER_COST));
   assertEquals(costs, [READ_COST + 1, READ_COST + 100]);
 });
 
-Deno.test("an AdmittedStream read rejects if the stream is closed while the read waits for admission", async () => {
+Deno.test("an AdmissionControlledStream read rejects if the stream is closed while the read waits for admission", async () => {
   const turn = Promise.withResolvers<void>();
-  const stream = new AdmittedStream(ENDLESS, () => turn.promise);
+  const stream = new AdmissionControlledStream(ENDLESS, () => turn.promise);
   const read = stream.read(new Uint8Array(1));
   await Promise.resolve();
   stream.close();

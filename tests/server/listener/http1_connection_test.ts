@@ -7,7 +7,7 @@ import { Http1Connection } from "../../../server/listener/http1/connection.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { POLL_COST, REQUEST_COST, SLICE_COST } from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
-import { AdmittedStream } from "../../../server/listener/admitted_stream.ts";
+import { AdmissionControlledStream } from "../../../server/listener/admitted_stream.ts";
 import { until } from "../../support/harness/until.ts";
 import { ok } from "../../support/harness/protocols/raw_http.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
@@ -29,7 +29,7 @@ async function writesAfter(reads: string[], handle: HttpHandler): Promise<readon
   const admission = new Admission(systemHost);
   const admit = (cost: number) => admission.admit({ credential: "", address: "" }, cost);
   const options = { host: systemHost, handle, limits: LISTENER_LIMITS, clock, admit };
-  await new Http1Connection(new AdmittedStream(stream, admit), options).serve();
+  await new Http1Connection(new AdmissionControlledStream(stream, admit), options).serve();
   admission.close();
   return writes;
 }

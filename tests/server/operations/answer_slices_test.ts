@@ -4,7 +4,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import type { Key, KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";
-import { getJson, listJson } from "../../../server/json/kv_json.ts";
+import { getResponseJson, listJson } from "../../../server/json/kv_json.ts";
 import { type ChunkedText, startText, type TextSteps } from "../../../server/json/chunked_text.ts";
 import { deletedJson, txnJson } from "../../../server/json/txn_json.ts";
 import { onEachSlice, spendBudget } from "../../support/probes/spent_budget.ts";
@@ -83,7 +83,10 @@ Deno.test("large list, transaction and delete responses are serialized a few val
 Deno.test("a long string is JSON-escaped in chunks, correctly at any chunk boundary", () => {
   for (let shift = 0; shift < 10; shift++) {
     const text = "a".repeat(shift) + "\ufeff😀é\n".repeat(30_000);
-    let json = getJson({ ...new Pen().record(0, 0), value: new TextEncoder().encode(text) }, 9);
+    let json = getResponseJson(
+      { ...new Pen().record(0, 0), value: new TextEncoder().encode(text) },
+      9,
+    );
     let pieces = 0;
     for (; typeof json !== "string"; pieces++) json = startText(json);
     assert(pieces >= 5 && JSON.parse(json).value === text);

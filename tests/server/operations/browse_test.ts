@@ -10,7 +10,7 @@ import {
   OPERATIONS,
 } from "@raftkv/core/api";
 import { KEY_FIRST, type KvReader } from "@raftkv/core/kv";
-import { finderOf } from "../../../server/operations/browse/matcher.ts";
+import { substringSearcher } from "../../../server/operations/browse/matcher.ts";
 import { previewOf } from "../../../server/operations/browse/preview.ts";
 import { Scan } from "../../../server/operations/browse/scan.ts";
 import { assertDeclared } from "../response_schema.ts";
@@ -202,7 +202,7 @@ Deno.test("previewOf returns one short line and extracts the readable parts of b
   assertEquals(preview(new Uint8Array(1_000)), `${"00 ".repeat(12).trim()}…`);
 });
 
-Deno.test("finderOf agrees with indexOf, including for patterns that overlap themselves", () => {
+Deno.test("substringSearcher agrees with indexOf, including for patterns that overlap themselves", () => {
   const word = (maxLength: number) =>
     fc.string({ unit: fc.constantFrom("a", "b"), minLength: 1, maxLength, size: "max" });
   const bytesOf = (each: string) => new TextEncoder().encode(each);
@@ -210,7 +210,7 @@ Deno.test("finderOf agrees with indexOf, including for patterns that overlap the
     fc.property(
       word(60),
       word(8),
-      (value, part) => finderOf(bytesOf(part))(bytesOf(value)) === value.indexOf(part),
+      (value, part) => substringSearcher(bytesOf(part))(bytesOf(value)) === value.indexOf(part),
     ),
     { examples: [["aabaaabaaaa", "aabaaaa"]] },
   );

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { ClientSocket } from "../../../server/listener/client_socket.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
-import { Outgoing } from "../../../server/websocket/outgoing.ts";
+import { OutgoingMessages } from "../../../server/websocket/outgoing.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 /** A socket whose client takes nothing until it is told to. */
@@ -17,7 +17,7 @@ Deno.test("Outgoing calls onDrained by itself after onCongested once the socket'
   const socket = new IdleSocket();
   const told: string[] = [];
   const drained = Promise.withResolvers<void>();
-  const outgoing = new Outgoing(socket, {
+  const outgoing = new OutgoingMessages(socket, {
     host: systemHost,
     limits: WEBSOCKET_LIMITS,
     onCongested: () => void told.push("congested"),

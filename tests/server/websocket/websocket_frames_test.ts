@@ -1,7 +1,7 @@
 // Large frames are read by slices: what comes after one keeps its place, and waits within bounds.
 
 import { assert, assertEquals } from "@std/assert";
-import { Incoming, type IncomingOptions } from "../../../server/websocket/incoming.ts";
+import { IncomingFrames, type IncomingFramesOptions } from "../../../server/websocket/incoming.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { connect, resultOf, withNode } from "../ws_client.ts";
 import { ManualClock } from "../../support/host.ts";
@@ -77,14 +77,14 @@ Deno.test("a large frame beyond the memory budget closes its socket with 1013, a
     resultOf(await next.ask({ op: "put", key: "a", value: 1 }));
   }));
 
-function incomingWith(options: Partial<IncomingOptions>): Incoming {
+function incomingWith(options: Partial<IncomingFramesOptions>): IncomingFrames {
   const handlers = {
     onMessage: () => {},
     onUnreadable: () => {},
     onOverloaded: () => {},
     onDrained: () => {},
   };
-  return new Incoming({
+  return new IncomingFrames({
     host: systemHost,
     budget: new ByteBudget(BUDGET_BYTES_MAX, systemHost.clock),
     frameMessagesMax: 1_024,

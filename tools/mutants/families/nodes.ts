@@ -39,8 +39,8 @@ export const NODES: readonly Mutant[] = [
     replacement: "const mustBeDialed = false &&",
     also: [{
       file: "server/operations/members.ts",
-      anchor: "if (run !== undefined) await checkReached(",
-      replacement: "if (false) await checkReached(",
+      anchor: "if (run !== undefined) await checkUrlReachesProcess(",
+      replacement: "if (false) await checkUrlReachesProcess(",
     }],
     killer: nodeSeeds(["I36", "I56"], {
       only: ["clone", "outage", "stop"],

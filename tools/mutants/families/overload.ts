@@ -128,7 +128,7 @@ export const OVERLOAD: readonly Mutant[] = [
     row: "own 431",
     bug: "the reserve serves clients",
     file: "server/listener/listener.ts",
-    anchor: "if (!mayUseReserve(request.path)) throw NO_ROOM;",
+    anchor: "if (!mayUseReserve(request.path)) throw CONNECTION_LIMIT_ERROR;",
     replacement: "",
     killer: {
       harness: "test",

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { jsonPieces } from "../../../../server/etcd/protocol/json.ts";
-import { PIECE_BYTES, typeOf } from "../../../../server/etcd/protocol/message_type.ts";
+import { CHUNK_BYTES, typeOf } from "../../../../server/etcd/protocol/message_type.ts";
 import type { KeyValue } from "../../../../server/etcd/protocol/messages.ts";
 import { PagedList } from "../../../../server/etcd/protocol/paged_list.ts";
 import { encodeInPieces } from "../../../../server/etcd/protocol/protobuf.ts";
@@ -43,7 +43,7 @@ Deno.test(
       assert(texts.join("") === [...jsonPieces(type, whole)].join(""));
       const { kvs = [] } = JSON.parse(texts.join("")).responses[1].response_range;
       assert(kvs.length === 0 || kvs.at(-2).value === large.value.toBase64());
-      assert([...pieces, ...texts].every(({ length }) => length <= 2 * PIECE_BYTES));
+      assert([...pieces, ...texts].every(({ length }) => length <= 2 * CHUNK_BYTES));
     }
   },
 );

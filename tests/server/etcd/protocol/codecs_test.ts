@@ -30,8 +30,8 @@ function anyMessage(type: MessageType, depth = 0): fc.Arbitrary<Message> {
       [field.name]: each,
     }));
   };
-  const members = type.fields.filter(({ isMember }) => isMember).map(entry);
-  const others = type.fields.filter(({ isMember }) => !isMember).map(entry);
+  const members = type.fields.filter(({ isInOneof }) => isInOneof).map(entry);
+  const others = type.fields.filter(({ isInOneof }) => !isInOneof).map(entry);
   return fc.tuple(fc.oneof(fc.constant({}), ...members), ...others)
     .map((parts) => Object.assign({ ...type.defaults }, ...parts));
 }
