@@ -73,7 +73,7 @@ export const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
   lease_full: "its lease has too many keys",
   lease_forbidden: "the token may not use its lease",
   too_large: "it is too large for a transaction",
-  not_text: "it is not UTF-8, so that only etcd's API can write it",
+  not_text: "it is not UTF-8, so only etcd's API can write it",
 };
 
 /** A key that a rollback does not restore. */

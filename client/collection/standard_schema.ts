@@ -82,6 +82,6 @@ export function outputOf<Output>(key: string, result: StandardResult<Output>): O
 
 /** Returns the error for a value at which a validator has thrown. */
 export function schemaErrorOf(key: string, cause: unknown): SchemaError {
-  const message = isError(cause) ? cause.message : "Its validator has failed";
+  const message = isError(cause) ? cause.message : "The validator threw";
   return Object.assign(new SchemaError(key, [{ message }]), { cause });
 }

@@ -63,7 +63,7 @@ export class AccessToken {
     await this.#renew(scope);
     if (!this.isPending) return;
     const detail = { code: "timeout", retryable: true, outcome: "not_applied" } as const;
-    throw new KvError("Cannot get the token: Its function has not returned", detail);
+    throw new KvError("Cannot get the token: The token function has not returned", detail);
   }
 
   /** Returns a refusal as retryable if there is another token to try. */
@@ -98,16 +98,14 @@ export class AccessToken {
     const overdue = new Promise<never>((_, reject) => {
       this.#cancelTimer = this.#timers.after(
         CALL_MS_MAX,
-        () => reject(new Error("No result in time")),
+        () => reject(new Error("It timed out")),
       );
     });
     try {
       this.current = parseToken(await Promise.race([source(), overdue]));
       this.#trouble = "";
     } catch (error) {
-      this.#trouble = ` (the token's function has failed${
-        isError(error) ? `: ${error.message}` : ""
-      })`;
+      this.#trouble = ` (the token function failed${isError(error) ? `: ${error.message}` : ""})`;
     }
     this.#cancelTimer();
     this.isPending = false;

@@ -127,9 +127,9 @@ export interface Attempt {
 
 /** The reasons for which a request ends one of its attempts and does not give up. */
 export const ENDINGS: Readonly<Record<"needless" | "overtaken" | "replaced", DOMException>> = {
-  needless: new DOMException("An earlier attempt has its response", "AbortError"),
-  overtaken: new DOMException("A later attempt has its response", "AbortError"),
-  replaced: new DOMException("Another attempt takes its place", "TimeoutError"),
+  needless: new DOMException("An earlier attempt got a response", "AbortError"),
+  overtaken: new DOMException("A later attempt got a response", "AbortError"),
+  replaced: new DOMException("Replaced by a new attempt", "TimeoutError"),
 };
 
 /** Sends an operation to one endpoint. It does not reject when the attempt's signal is aborted. */

@@ -141,7 +141,7 @@ async function inPlace<Taken extends Hold | null>(
 /** Adds the queue's prefix to a denial. A node names only a key, which differs in each attempt. */
 function withNeededAccess(error: unknown, prefix: string): unknown {
   if (!(error instanceof KvError) || error.code !== "permission_denied") return error;
-  const advice = "With a role for a namespace, use its view, or the name NAMESPACE/NAME. " +
+  const advice = "With a namespace role, use namespace() or the name NAMESPACE/NAME. " +
     `Any other role needs --readwrite ${prefix}`;
   return new KvError(`${error.message} ${advice}`, error);
 }

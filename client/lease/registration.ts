@@ -316,7 +316,7 @@ function closedError(): DOMException {
 
 function unprovenError(): KvError {
   const detail = { code: "lease_not_found", retryable: true, outcome: "not_applied" } as const;
-  return new KvError("Cannot keep the lease: It is one of a former store", detail);
+  return new KvError("Cannot keep the lease: Its store was replaced", detail);
 }
 
 function takenError(key: string, { isOwn }: { readonly isOwn: boolean }): KvError {

@@ -70,7 +70,7 @@ export class StoreMonitor {
     const lost = this.#storeLost;
     this.#storeLost = new AbortController();
     const detail = { code: "lease_not_found", retryable: false, outcome: "not_applied" } as const;
-    lost.abort(new KvError("The lease has ended with its store", detail));
+    lost.abort(new KvError("The lease has ended: Its store was replaced", detail));
   }
 
   /** Asks a node for its store, and one of the client's store for a linearizable read. */

@@ -53,7 +53,7 @@ export type CheckedResult<T> =
 export const STORE_REPLACED: AttemptFailure = {
   kind: "responded",
   code: "session_expired",
-  message: "The session has ended: Another store has replaced its store",
+  message: "The session has ended: Its store was replaced",
   retryable: false,
   outcome: "not_applied",
 };

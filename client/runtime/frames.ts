@@ -58,7 +58,7 @@ export class FrameReader {
     for (;;) {
       // Bytes that have not arrived count as zeros, and the frame then ends beyond those that have.
       const [first = 0, second = 0] = bytes;
-      if (first & 0x70 || second & 0x80) throw new Error("Cannot read a frame: It is not plain");
+      if (first & 0x70 || second & 0x80) throw new Error("Invalid frame: Mask or reserved bit set");
       const start = second < 126 ? 2 : second === 126 ? 4 : 10;
       let length = start === 2 ? second : 0;
       for (let at = 2; at < start; at++) length = length * 256 + (bytes[at] ?? 0);

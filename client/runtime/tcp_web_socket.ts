@@ -96,7 +96,7 @@ export class TcpWebSocket implements ClientSocket {
 
 /** Returns a socket whose dial fails, so that the client uses HTTP. */
 export function failingSocket(url: string): ClientSocket {
-  const dial = () => Promise.reject(new Error("Cannot dial: Only fetch knows the way"));
+  const dial = () => Promise.reject(new Error("Cannot use a WebSocket, only HTTP"));
   return new TcpWebSocket(new URL(url), { protocol: "", dial });
 }
 
@@ -124,5 +124,5 @@ async function readHead(
       if (byte === 10 && head.endsWith("\r\n\r\n")) return { head, rest: chunk.subarray(at + 1) };
     }
   }
-  throw new Error("Cannot open a WebSocket: The head of the response is too long");
+  throw new Error("Cannot open a WebSocket: The response headers are too long");
 }

@@ -181,7 +181,7 @@ export function jsonOf(
     const isRaw = part instanceof RawValue;
     const known = isRaw ? part.json : numbers.get(Object.is(part, -0) ? MINUS_ZERO : part);
     if (known === AMBIGUOUS) {
-      throw new TypeError(`Cannot store a value: Two stored numbers both look like ${part}`);
+      throw new TypeError(`Cannot store a value: Two stored numbers both round to ${part}`);
     }
     if (isRaw && part.encoding !== undefined) throw notJson("bytes");
     if (known !== undefined) return mark + (exact.push(known) - 1);
