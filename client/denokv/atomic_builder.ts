@@ -111,7 +111,10 @@ export class AtomicBuilder implements AtomicOperation {
     });
   }
 
-  /** Returns the write. It is a promise only if a `Blob` must be read. */
+  /**
+   * Encodes the checks and mutations as an `AtomicWrite`. Returns a promise only if a `Blob` must
+   * be read.
+   */
   #encode(nowMs: number): AtomicWrite | Promise<AtomicWrite> {
     const checks = limited(this.#checks, "checks").map(encodeCheck);
     const changes = limited([...this.#changes], "mutations");
@@ -134,12 +137,12 @@ export class AtomicBuilder implements AtomicOperation {
     return values.every(isRead) ? writeOf(values) : Promise.all(values).then(writeOf);
   }
 
-  /** Fails an `await` of the operation itself, which would write nothing. */
+  /** Throws if the operation is awaited without `commit()`, which would silently write nothing. */
   then(): never {
     throw refusal("notCommitted");
   }
 
-  /** Shows the calls that it has collected, as `Deno.AtomicOperation` does. */
+  /** Formats the collected calls for `Deno.inspect`, as `Deno.AtomicOperation` does. */
   [Symbol.for("Deno.customInspect")](inspect: Inspect, options: unknown): string {
     const call = (name: string, ...given: unknown[]) =>
       `\n  ${name}(${given.map((each) => inspect(each, options)).join(", ")})`;

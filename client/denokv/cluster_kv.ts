@@ -33,7 +33,7 @@ import { failedMessageOf, statsOf } from "./queue/stats.ts";
 import { passFor } from "./runtime.ts";
 import { watchStream } from "./watch_stream.ts";
 
-/** The number of keys of any size that one write can delete. */
+/** The number of keys that one write can delete, even if all have the maximum size. */
 const DELETE_BATCH_SIZE = 200;
 
 type Entries<T> = { [K in keyof T]: KvEntryMaybe<T[K]> };

@@ -29,16 +29,18 @@ const WRONG_REQUEST: ReadonlySet<KvErrorCode> = new Set([
   "value_too_large",
 ]);
 
-/** A client, which other handles may be using too. */
+/** A database handle's reference to a client, which other handles may share. */
 export interface ClientUse {
   readonly client: KvConnectClient;
-  /** Identifies the handle to a client that is shared. */
+  /** Identifies the handle to a shared client, which gives each caller its own request queue. */
   readonly caller?: object;
-  /** Ends this use of the client. It is called once. */
+  /** Releases the handle's reference to the client. It is called once. */
   readonly release: () => Promise<void>;
 }
 
-/** The requests and watches of one handle of a database. */
+/**
+ * Sends the reads, writes and watches of one database handle, and encodes and decodes their messages.
+ */
 export class Connection {
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
@@ -77,7 +79,8 @@ export class Connection {
   }
 
   /**
-   * Applies a write at most once. It is a promise while a `Blob` in one of its values is being read.
+   * Applies a write at most once. `write` may be a promise while a `Blob` in one of its values is
+   * being read.
    *
    * @param options With `skipsQueue`, it does not wait behind the program's backlog of writes.
    */
@@ -92,7 +95,10 @@ export class Connection {
     return ATOMIC_WRITE_OUTPUT.decode(await withTypeErrors(response));
   }
 
-  /** Yields the states of keys, with undefined for each that does not exist. */
+  /**
+   * Watches keys, and yields their entries after each change, with undefined for a key that does
+   * not exist.
+   */
   async *watch(
     keys: readonly string[],
     signal: AbortSignal,
@@ -112,7 +118,7 @@ export class Connection {
     }
   }
 
-  /** Ends its watches, refuses further requests, and releases the client. */
+  /** Ends the handle's watches, refuses further requests, and releases the client. */
   close(): Promise<void> {
     this.#closed.abort(new DOMException("The client is closed", "AbortError"));
     return this.#released ??= this.#release();

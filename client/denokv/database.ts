@@ -5,9 +5,11 @@ import type { Connection } from "./connection.ts";
 import { QueueWriter } from "./queue/queue_writer.ts";
 import { badResource } from "./runtime.ts";
 
-/** Admits work while it is open, and closes its connection when that work has ended. */
+/**
+ * Tracks the operations of an open database, so that closing it waits for them and refuses new ones.
+ */
 export class Database {
-  /** Builds the mutations that put messages into its queue. */
+  /** Builds the mutations that put messages into the database's queue. */
   readonly queueWriter: QueueWriter;
   readonly #connection: Connection;
   readonly #pending = new Set<Promise<unknown>>();
@@ -18,12 +20,15 @@ export class Database {
     this.queueWriter = new QueueWriter(connection.dateMs);
   }
 
-  /** Aborted when the close begins. */
+  /** Aborted as soon as `close` is called. */
   get closing(): AbortSignal {
     return this.#closing.signal;
   }
 
-  /** Runs work, for which a close waits. */
+  /**
+   * Runs work with the connection. `close` waits for the work to end. Rejects if the database is
+   * closed.
+   */
   async use<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
     this.#checkOpen();
     const result = work(this.#connection);

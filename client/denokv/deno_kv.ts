@@ -8,17 +8,20 @@ export type KvKeyPart = Uint8Array | string | number | bigint | boolean | symbol
 /** A key of at most 2,048 encoded bytes. */
 export type KvKey = readonly KvKeyPart[];
 
-/** A key that exists. */
+/** An existing key with its versionstamp, but without its value. */
 export interface KvKeyEntry {
-  /** The key. */
+  /** The key, as an array of parts. */
   key: KvKey;
-  /** The 20 hexadecimal digits that name its last write. A later write has greater ones. */
+  /**
+   * The 20 hexadecimal digits that identify the key's last write. A later write has a greater
+   * versionstamp.
+   */
   versionstamp: string;
 }
 
 /** A key with its value. */
 export interface KvEntry<T> extends KvKeyEntry {
-  /** The value. */
+  /** The stored value, decoded. */
   value: T;
 }
 
@@ -32,25 +35,28 @@ export type KvListSelector =
   | { prefix: KvKey; end: KvKey }
   | { start: KvKey; end: KvKey };
 
-/** Options of a read. */
+/** The options of a read, accepted for compatibility with `Deno.Kv`. */
 export interface KvReadOptions {
   /** Has no effect: every read is linearizable. */
   consistency?: "strong" | "eventual";
 }
 
-/** Options of a list. */
+/** The limit, order, starting point and batch size of a list. */
 export interface KvListOptions extends KvReadOptions {
-  /** Most entries to return; all if not given. */
+  /** The greatest number of entries to return; all if not given. */
   limit?: number;
   /** The cursor of an earlier list with the same selector, to continue it. */
   cursor?: string;
-  /** Whether to start at the end. */
+  /** Whether to list in descending order of the keys. */
   reverse?: boolean;
-  /** The number of entries in a request, up to 1,000. Each request reads one revision. */
+  /**
+   * The number of entries per request, up to 1,000. Each request reads at one revision, but
+   * successive requests may see later revisions.
+   */
   batchSize?: number;
 }
 
-/** The items of a list. */
+/** An async iterator over the items of a list, with a cursor from which another list can continue. */
 export interface KvCursorIterator<Item> extends AsyncIterableIterator<Item> {
   /** The position after the last item; empty at the end. Throws before the first item. */
   readonly cursor: string;
@@ -58,7 +64,7 @@ export interface KvCursorIterator<Item> extends AsyncIterableIterator<Item> {
   next(): Promise<IteratorResult<Item, undefined>>;
 }
 
-/** Options of a write of a value. */
+/** The options of `set`: when the key expires. */
 export interface KvSetOptions {
   /** Milliseconds until the key expires; never if not given. */
   expireIn?: number;
@@ -66,9 +72,12 @@ export interface KvSetOptions {
 
 /** A condition of a write. */
 export interface AtomicCheck {
-  /** The key. */
+  /** The key whose versionstamp is checked. */
   key: KvKey;
-  /** The versionstamp to compare with. Null is that of a missing key, and the smallest. */
+  /**
+   * The versionstamp to compare with. Null stands for a missing key, and is less than every
+   * versionstamp.
+   */
   versionstamp: string | null;
   /** Extension: how the key's versionstamp must relate to the given one; `=` if not given. */
   relation?: "=" | "!=" | "<" | ">";
@@ -95,49 +104,58 @@ export interface KvCommitError {
   ok: false;
 }
 
-/** Options of a message. */
+/** The options of `enqueue`: when the message is delivered, and what happens if its handler fails. */
 export interface KvEnqueueOptions {
-  /** Milliseconds until it is due, up to 30 days; 0 if not given. */
+  /** Milliseconds until the message is delivered, up to 30 days; 0 if not given. */
   delay?: number;
-  /** Up to five pauses between attempts, each of up to an hour; 100 ms to a minute if not given. */
+  /**
+   * The pauses in milliseconds before each retry of a failed delivery: up to five, each of up to an
+   * hour. The default has five, from 100 ms to a minute.
+   */
   backoffSchedule?: readonly number[];
   /** Up to ten keys that are set to the message when its last attempt has failed. */
   keysIfUndelivered?: readonly KvKey[];
 }
 
-/** Extension: options of a listener. */
+/** Extension: the options of `listenQueue`. */
 export interface KvListenOptions {
-  /** Most handlers that run at a time; 100 if not given. */
+  /** The greatest number of handlers that run at a time; 100 if not given. */
   concurrency?: number;
-  /** Milliseconds until its messages return once it has died or hangs; 10,000 if not given. */
+  /**
+   * Milliseconds after which the messages of a dead or hung listener return to the queue; 10,000 if
+   * not given.
+   */
   leaseMs?: number;
-  /** Stops it from taking more messages. */
+  /** Stops the listener from taking more messages. Running handlers may finish. */
   signal?: AbortSignal;
-  /** Called with what a handler throws, or with why its result does not count; logs if not given. */
+  /**
+   * Called with what a handler throws, or with the reason why its result was discarded. If not
+   * given, errors are logged to the console.
+   */
   onError?: (error: unknown) => void;
 }
 
-/** Extension: the second argument of a handler. */
+/** Extension: the second argument of a queue handler, which describes this delivery of the message. */
 export interface KvDelivery {
   /** The number of this attempt, from 1. */
   readonly attempt: number;
   /**
    * Aborted with a `ClaimLostError` when another listener may get the message, and with an
-   * `AbortError` when the database is closed. If the handler has read it, its success counts only
-   * until then.
+   * `AbortError` when the database is closed. If the handler has read this property, and returns
+   * only after the abort, the delivery does not count as a success.
    */
   readonly signal: AbortSignal;
 }
 
 /** The numbers of messages in a queue, at one revision. */
 export interface KvQueueStats {
-  /** Those that are due and wait for a listener. */
+  /** The number of messages that are due and wait for a listener. */
   ready: number;
-  /** Those that are not due yet, also between two attempts. */
+  /** The number of messages that are not due yet, including those that wait for a retry. */
   delayed: number;
-  /** Those that a listener has taken. */
+  /** The number of messages that a listener has claimed. */
   running: number;
-  /** Those whose last attempt has failed. */
+  /** The number of messages whose last attempt has failed. */
   failed: number;
   /** The time since which the oldest ready message waits; null if there is none. */
   readySince: Date | null;
@@ -145,11 +163,11 @@ export interface KvQueueStats {
 
 /** A message whose last attempt has failed. Deleting its key removes it. */
 export interface KvFailedMessage<T> extends KvEntry<T> {
-  /** The number of its attempts. */
+  /** The number of delivery attempts that were made. */
   attempts: number;
   /** The error of the last attempt, as text. */
   error: string;
-  /** The time of that failure. */
+  /** The time at which the last attempt failed. */
   failedAt: Date;
 }
 
@@ -171,15 +189,18 @@ export interface AtomicOperation {
   delete(key: KvKey): this;
   /** Extension: deletes the keys below a prefix. The commit rejects if there are more than 4,096. */
   deletePrefix(prefix: KvKey): this;
-  /** Adds a message to the queue. Each counts as a mutation, and all together as one more. */
+  /**
+   * Adds a message to the queue. Each message counts towards the limit of mutations, and a write
+   * with any messages uses one further mutation.
+   */
   enqueue(value: unknown, options?: KvEnqueueOptions): this;
-  /** Sends the write. */
+  /** Commits the operation. Resolves to `{ ok: false }` if a check did not hold. */
   commit(): Promise<KvCommitResult | KvCommitError>;
 }
 
 /**
- * A database, assignable to `Deno.Kv`. A wrong request rejects with a `TypeError`. A request that the
- * cluster cannot or may not serve rejects with a `KvError`.
+ * A database, assignable to `Deno.Kv`. An invalid request rejects with a `TypeError`. A request
+ * that the cluster cannot or may not serve rejects with a `KvError`.
  */
 export interface DenoKv extends Disposable, AsyncDisposable {
   /**
@@ -256,8 +277,8 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   atomic(): AtomicOperation;
 
   /**
-   * Streams the state of up to ten keys: at once, and after changes. It may skip states. With `raw`
-   * it may repeat them.
+   * Streams the state of up to ten keys: first the current one, and then after changes. It may skip
+   * intermediate states. With `raw` it may also repeat a state.
    *
    * @example
    * ```ts
@@ -271,7 +292,8 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   ): ReadableStream<{ [K in keyof T]: KvEntryMaybe<T[K]> }>;
 
   /**
-   * Returns the last part for a key of `set` that the node replaces with the write's versionstamp.
+   * Returns a placeholder to use as the last key part in `set`. The node replaces it with the
+   * write's versionstamp.
    *
    * @example
    * ```ts
@@ -293,9 +315,9 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   enqueue(value: unknown, options?: KvEnqueueOptions): Promise<KvCommitResult>;
 
   /**
-   * Calls `handler` with messages of the queue. Each message goes to one listener, and comes again
-   * if the handler throws or its process dies, while it has attempts left. Once it has begun, it
-   * continues through outages.
+   * Calls `handler` with messages of the queue. Each message goes to one listener. It is delivered
+   * again if the handler throws or its process dies, as long as it has attempts left. Once the
+   * listener has started, it continues through outages.
    *
    * Resolves when the database is closed, or after `signal` when the running handlers have ended.
    *
@@ -312,8 +334,9 @@ export interface DenoKv extends Disposable, AsyncDisposable {
     options?: KvListenOptions,
   ): Promise<void>;
   /**
-   * Also takes a handler whose second parameter has a default value, which it keeps. A second
-   * parameter without a default value gets the {@linkcode KvDelivery}, even an optional one.
+   * This overload also accepts a handler whose second parameter has a default value, which then
+   * applies. A second parameter without a default value gets the {@linkcode KvDelivery}, even an
+   * optional one.
    *
    * @example
    * ```ts

@@ -6,12 +6,12 @@ import type { KvEntry, KvEntryMaybe, KvKey, KvKeyEntry } from "./deno_kv.ts";
 import { decodeKey } from "./key_codec.ts";
 import { decodeValue } from "./value_codec.ts";
 
-/** Decodes key and versionstamp. */
+/** Decodes the key and versionstamp of an entry in a response. */
 export function keyEntryOf({ key = "", versionstamp = "" }: EncodedEntry): KvKeyEntry {
   return { key: decodeKey(key), versionstamp: toHex(versionstamp) };
 }
 
-/** Decodes key, value and versionstamp. */
+/** Decodes the key, value and versionstamp of an entry in a response. */
 export function entryOf<T>(entry: EncodedEntry): KvEntry<T> {
   const { key, versionstamp } = keyEntryOf(entry);
   const { value = new Uint8Array(), encoding } = entry;

@@ -1,14 +1,14 @@
-// The encoded keys that a selector selects, and cursors into them. A cursor is the last key without
-// the beginning that all keys of the range share, in base64url, as in `Deno.Kv`.
+// Converts list selectors into ranges of encoded keys, and handles cursors. As in `Deno.Kv`, a
+// cursor is the last key in base64url, without the prefix that all keys of the range share.
 
 import type { KvKey } from "./deno_kv.ts";
 import { encodeKey } from "./key_codec.ts";
 import { refusal } from "./refusal.ts";
 
-/** The fields of any selector. */
+/** A list selector before validation, with any combination of `prefix`, `start` and `end`. */
 export type Selector = { readonly [Name in "prefix" | "start" | "end"]?: KvKey | undefined };
 
-/** The first key of a range, and the first key after it. */
+/** A range of encoded keys: `start` is inclusive, and `end` is exclusive. */
 export interface Bounds {
   readonly start: string;
   readonly end: string;
@@ -16,14 +16,14 @@ export interface Bounds {
 
 /** A range of encoded keys. */
 export interface KeyRange extends Bounds {
-  /** The bytes with which all its keys begin. */
+  /** The common prefix of all keys in the range, which cursors leave out. */
   readonly shared: string;
 }
 
 const BASE64URL = /^(?:[\w-]{4})*(?:[\w-]{2}==|[\w-]{3}=)?$/;
 
 /**
- * Returns a copy of a selector.
+ * Validates a list selector, and returns a copy of it.
  *
  * @throws {TypeError} if it has too many fields or too few
  */
@@ -56,15 +56,15 @@ export function rangeOf(selector: Selector): KeyRange {
   return { start, end, shared: prefix };
 }
 
-/** Returns the cursor at a key of a range. */
+/** Encodes the list cursor that points at a key of a range. */
 export function encodeCursor({ shared }: KeyRange, key: string): string {
   return btoa(key.slice(shared.length)).replaceAll("+", "-").replaceAll("/", "_");
 }
 
 /**
- * Returns the part of a range that a list has not passed yet.
+ * Returns the part of a range that remains to be listed after a cursor.
  *
- * @throws {TypeError} if the cursor is not one of this range
+ * @throws {TypeError} if the cursor is malformed or lies outside this range
  */
 export function restOf(
   { start, end, shared }: KeyRange,

@@ -2,7 +2,7 @@
 
 /** An unsigned 64-bit integer: the value that `sum`, `min` and `max` change. */
 export interface KvU64 {
-  /** The integer. */
+  /** The integer, from 0 to 2^64 - 1. */
   readonly value: bigint;
 }
 

@@ -17,10 +17,10 @@ import { MAX, refusal } from "./refusal.ts";
 import { passFor } from "./runtime.ts";
 
 const BATCH_SIZE_DEFAULT = 100;
-/** The greatest size of a batch that is derived from the limit. */
+/** The cap on the batch size when `batchSize` is not given, and the list's `limit` is used instead. */
 const BATCH_SIZE_DERIVED_MAX = 500;
 
-/** A range to read, and the form of its items. */
+/** The range and options of a list, and the function that converts each entry into an item. */
 export interface ListRequest<Item> {
   readonly selector: Selector;
   readonly options: KvListOptions;
@@ -28,12 +28,18 @@ export interface ListRequest<Item> {
   readonly itemOf: (entry: KvEntry) => Item;
 }
 
-/** The items of a range. It has no `return`, so that a loop can continue where another broke off. */
+/**
+ * Iterates over a range in batches. It has no `return` method, so that a second loop can continue
+ * where an earlier one broke off.
+ */
 export class ListIterator<Item> implements KvCursorIterator<Item> {
   readonly #resume: () => AsyncGenerator<Item, undefined>;
   #items: AsyncGenerator<Item, undefined>;
   #count = 0;
-  /** The cursor, or the last key. Few programs read the cursor of each entry, so it is encoded on demand. */
+  /**
+   * The list's position: an encoded cursor, or the last key. Few programs read the cursor after
+   * each entry, so it is encoded on demand.
+   */
   #position: string | { readonly range: KeyRange; readonly key: string } | undefined;
   #batchSize: number;
 

@@ -8,7 +8,9 @@ import { Database } from "./database.ts";
 import type { DenoKv } from "./deno_kv.ts";
 import { checkSerializer } from "./serializer.ts";
 
-/** Options of {@linkcode openKv}: those of the client, and a database. */
+/**
+ * The options of {@linkcode openKv}: those of the client's `connect`, plus the name of the database.
+ */
 export interface OpenKvOptions<Token extends TokenSource = string> extends ConnectOptions<Token> {
   /** The name of the database; `default` if not given. */
   readonly database?: string;
@@ -33,7 +35,10 @@ export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
   });
 }
 
-/** Returns a handle of a database. It acquires a client only after checking the name and the runtime. */
+/**
+ * Opens a database handle. It calls `acquire` for a client only after validating the name and the
+ * runtime.
+ */
 export function openHandle(database: string, acquire: () => ClientUse): DenoKv {
   checkDatabaseName(database);
   checkSerializer();

@@ -38,7 +38,10 @@ if (endpoints.length === 0) {
 }
 const defaultUrl = `${endpoints[0]}/deno/${variable("RAFTKV_DATABASE") ?? "default"}`;
 const builtIn: ((path: string) => Promise<unknown>) | undefined = Reflect.get(Deno, "openKv");
-/** The client of the most recent handle. Earlier clients live on for as long as their handles do. */
+/**
+ * The shared client of the most recently opened handle. Earlier clients live on for as long as
+ * their handles do.
+ */
 let latest: { readonly credentials: string; readonly client: SharedClient } | undefined;
 
 // Without this, a worker or a child process would silently get a local file.
@@ -89,7 +92,10 @@ function peekTokenFile(file: string): string | null {
   }
 }
 
-/** Returns the name of the database if a path is a URL of one at an endpoint. */
+/**
+ * Returns the database's name if the argument of `Deno.openKv` is a URL at one of the cluster's
+ * endpoints; else undefined.
+ */
 function databaseAt(path: string): string | undefined {
   const url = path.replace(/\/$/, "");
   if (endpoints.includes(url)) return "default";

@@ -1,5 +1,5 @@
-// The limits of requests, and the errors of those that are never sent. Programs match the messages of
-// `Deno.Kv`, so those keep their spelling.
+// The limits of requests, and the errors for requests that the client rejects without sending them.
+// Programs match the messages of `Deno.Kv`, so those keep their exact wording.
 
 import { REQUEST_MAX } from "@raftkv/core/kv-connect";
 import { LIMITS } from "@raftkv/core/limits/internal";
@@ -51,13 +51,13 @@ const MESSAGES = {
   leaseMs: "leaseMs must be a finite number of at least 100",
 } as const;
 
-/** Returns the error of a request that breaks a rule. */
+/** Creates the `TypeError` for a request that breaks a rule or limit. */
 export function refusal(rule: keyof typeof MESSAGES, detail?: string): TypeError {
   return new TypeError(detail === undefined ? MESSAGES[rule] : `${MESSAGES[rule]}: ${detail}`);
 }
 
 /**
- * Returns a key, a value or a list that is within its limit.
+ * Checks the length of a key, a value or a list against a limit in `MAX`, and returns it unchanged.
  *
  * @throws {TypeError} if it is longer
  */

@@ -9,7 +9,10 @@ interface Runtime {
 
 const deno = (globalThis as { Deno?: Runtime }).Deno;
 
-/** Makes the objects of a class instances of Deno's class too, if the runtime has that. */
+/**
+ * Makes instances of our class pass `instanceof` for the matching class of Deno, if the runtime has
+ * that.
+ */
 export function passFor(
   name: "Kv" | "AtomicOperation" | "KvListIterator",
   own: { readonly prototype: object },
@@ -18,7 +21,10 @@ export function passFor(
   if (builtIn !== undefined) Object.setPrototypeOf(own.prototype, builtIn.prototype);
 }
 
-/** Returns the error of a closed resource: `Deno.errors.BadResource`, or one with its name. */
+/**
+ * Creates the error for using a closed resource: a `Deno.errors.BadResource`, or outside Deno an
+ * `Error` with that name.
+ */
 export function badResource(message: string): Error {
   const BadResource = deno?.errors?.BadResource;
   return BadResource === undefined

@@ -12,9 +12,12 @@ import { partsOf } from "./trim_views.ts";
 
 type Deserializers = Readonly<Record<string, (data: never) => unknown>>;
 
-/** The parts of Deno's core in use. */
+/** The parts of Deno's internal `core` object that this module uses. */
 interface DenoCore {
-  /** The method that returns the data of an object of the Web API. */
+  /**
+   * The symbol of the method through which a Web API object, such as a `Blob`, gives its data to
+   * the serializer.
+   */
   readonly hostObjectBrand: symbol;
   serialize(value: unknown, options: { forStorage: true }): Uint8Array;
   deserialize(
@@ -24,7 +27,7 @@ interface DenoCore {
   getCloneableDeserializers(): Deserializers;
 }
 
-/** A `Blob`, or with a name a `File`. */
+/** The stored form of a `Blob`, or of a `File` if it has a `name`. */
 interface StoredBlob {
   readonly type: "RaftKV.Blob";
   readonly bytes: ArrayBuffer;
@@ -61,7 +64,10 @@ export function serialize(value: unknown): Uint8Array {
   }
 }
 
-/** Deserializes a value: a stored one, or with `isClone` one that this process has just serialized. */
+/**
+ * Deserializes a stored value. Set `isClone` if this process has just serialized the bytes, which
+ * may then refer to a `Blob` in its memory.
+ */
 export function deserialize(bytes: Uint8Array, { isClone = false } = {}): unknown {
   if (core === undefined) return v8.deserialize(bytes);
   try {
@@ -71,7 +77,10 @@ export function deserialize(bytes: Uint8Array, { isClone = false } = {}): unknow
   }
 }
 
-/** Reads the forms of Node: `node:v8` knows its typed arrays, but not the errors of Node 20. */
+/**
+ * The fallback for values that Node serialized. `node:v8` reads Node's own format of typed arrays,
+ * but errors in the format of Node 20 must be converted first.
+ */
 function deserializeFromNode(bytes: Uint8Array): unknown {
   try {
     return v8.deserialize(bytes);
@@ -88,7 +97,10 @@ export function mayHaveBlob({ buffer, byteOffset, length }: Uint8Array): boolean
   return core !== undefined && Buffer.from(buffer, byteOffset, length).includes("mimeType");
 }
 
-/** Makes the blobs in a clone serialize with their bytes. Returns null if it has none. */
+/**
+ * Reads the blobs in a cloned value, so that they serialize with their bytes. Returns null if it
+ * has no blobs.
+ */
 export function readBlobs(clone: unknown): Promise<unknown> | null {
   const blobs = [...partsOf(clone)].filter((part) => part instanceof Blob);
   if (core === undefined || blobs.length === 0) return null;
@@ -109,7 +121,7 @@ export function checkSerializer(): void {
   try {
     if (deserialize(Uint8Array.of(0xff, 15, 0x54)) === true && serialize(true)[2] === 0x54) return;
   } catch {
-    // The runtime has only the names.
+    // The runtime has the functions of `node:v8`, but they do not work.
   }
   throw new TypeError(
     "Cannot open the database: This runtime lacks V8's serialization, the format of Deno KV's " +

@@ -7,12 +7,14 @@ import { unreferenced } from "@raftkv/client/runtime/internal";
 import type { ClientUse } from "./connection.ts";
 
 /**
- * The time for which a client without handles waits for the next one. It is short because the client's
- * check of an unresponsive node keeps a script alive until the client closes.
+ * How long a shared client stays open after its last handle was closed. It is short because the
+ * client's probe of an unresponsive node keeps a script alive until the client closes.
  */
 const LINGER_MS = 500;
 
-/** Counts the handles of a client, and closes it shortly after the last one. */
+/**
+ * A reference-counted client for many database handles. It closes shortly after its last handle does.
+ */
 export class SharedClient {
   readonly #client: KvConnectClient;
   #handles = 0;
@@ -24,12 +26,15 @@ export class SharedClient {
     this.#client = new KvConnectClient(options);
   }
 
-  /** Whether a new handle may use it. Opening again is how a program moves to another store. */
+  /**
+   * Whether a new handle may use this client. Not if its endpoints now lead to another store, since
+   * opening a new handle is how a program moves to that store.
+   */
   get isReusable(): boolean {
     return !this.#isClosed && !this.#client.hasStoreConflict;
   }
 
-  /** Adds a handle. */
+  /** Adds a reference to the client for a new database handle. */
   acquire(): ClientUse {
     clearTimeout(this.#timer);
     this.#handles++;

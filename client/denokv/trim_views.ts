@@ -4,8 +4,9 @@
 import { types } from "node:util";
 
 /**
- * Replaces the views in a cloned value that show only a part of their buffer. A buffer that the
- * value also holds as a whole stays shared. Changes the value, and returns it.
+ * Replaces each typed array or `DataView` in a cloned value that covers only part of its buffer
+ * with a compact copy. A buffer that the value also holds in full stays shared. Changes the value
+ * in place, and returns it.
  */
 export function trimViews(value: unknown): unknown {
   const root = [value];
@@ -22,7 +23,7 @@ export function trimViews(value: unknown): unknown {
   return root[0];
 }
 
-/** Returns the objects that the serializer finds in a value, each once. */
+/** Returns all objects that the serializer would reach in a value, including the value itself. */
 export function partsOf(value: unknown): ReadonlySet<object> {
   const parts = new Set<object>();
   const add = (part: unknown) => typeof part === "object" && part !== null && parts.add(part);

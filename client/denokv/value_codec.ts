@@ -10,7 +10,10 @@ import { trimViews } from "./trim_views.ts";
 /** An encoded value. It is a promise only if the value holds a `Blob`, whose bytes must be read. */
 export type Encoded = Required<KvValue> | Promise<Required<KvValue>>;
 
-/** The tag of a view, and those of its types: the typed arrays and `DataView`. */
+/**
+ * The tag of an `ArrayBuffer` view in V8's format. `VIEW_TYPES` has the subtags of the typed arrays
+ * and `DataView`.
+ */
 const VIEW = 0x56;
 const VIEW_TYPES = "bBCwWdDhfFqQ?";
 
@@ -27,7 +30,7 @@ export function encodeValue(value: unknown): Encoded {
   return { data, encoding: ENCODING.u64 };
 }
 
-/** Decodes a value. It shares no memory with its message. */
+/** Decodes a stored value. The result shares no memory with `data`. */
 export function decodeValue(data: Uint8Array, encoding: number | undefined): unknown {
   const copy = new Uint8Array(data);
   if (encoding === ENCODING.bytes) return copy;
@@ -42,7 +45,8 @@ function encodeV8(value: unknown): Encoded {
   if (typeof value !== "object" || !(hasBlobs || mayHaveView(serialized))) {
     return encodedOf(serialized);
   }
-  // The clone is what V8 has seen, whatever getters and classes the value has, and may be changed.
+  // The clone has exactly what V8 serialized, whatever getters and classes the original has, and is
+  // safe to change.
   const clone = trimViews(deserialize(serialized, { isClone: true }));
   const reading = hasBlobs ? readBlobs(clone) : null;
   return reading?.then(() => encodedOf(serialize(clone))) ?? encodedOf(serialize(clone));

@@ -9,8 +9,8 @@ import { decodeKey, encodeKey } from "./key_codec.ts";
 import { limited } from "./refusal.ts";
 
 /**
- * Watches keys. A watch that moves to another node receives their state again, which only a `raw`
- * stream repeats.
+ * Returns a stream of the watched keys' entries. A watch that moves to another node receives the
+ * same state again; the stream passes that on only with `raw`.
  *
  * @throws {TypeError} if there are too many keys, or one is wrong
  */
@@ -48,7 +48,10 @@ export function watchStream(
   });
 }
 
-/** Compares the values too, since a new store reuses the versionstamps of the one that it replaces. */
+/**
+ * Whether two entries come from the same write. It compares the values too, since a new store
+ * reuses the versionstamps of the one that it replaces.
+ */
 function isSameWrite(a: KvEntry | undefined, b: KvEntry | undefined): boolean {
   const none = new Uint8Array();
   return a?.versionstamp === b?.versionstamp && bytesEqual(a?.value ?? none, b?.value ?? none);

@@ -1,8 +1,11 @@
-// The waits of a consumer, and the failures that it waits out.
+// The interruptible sleep of a queue consumer, and the errors after which it retries.
 
 import { KvError, type Timers } from "@raftkv/client";
 
-/** A wait that ends after a time, or early when the alarm is rung. A signal ends all waits for good. */
+/**
+ * An interruptible sleep: `wait` resolves after a delay, or early when `ring` is called. Once the
+ * signal is aborted, every wait resolves at once.
+ */
 export class Alarm {
   readonly #timers: Timers;
   readonly #ended: AbortSignal | undefined;
@@ -14,7 +17,7 @@ export class Alarm {
     ended?.addEventListener("abort", () => this.ring(), { once: true });
   }
 
-  /** Waits. Only one caller may wait at a time. */
+  /** Resolves after the delay, or at the next `ring`. Only one caller may wait at a time. */
   wait(delayMs = Infinity): Promise<void> {
     if (this.#ended?.aborted) return Promise.resolve();
     return new Promise((resolve) => {
@@ -33,10 +36,12 @@ export class Alarm {
   }
 }
 
-/** The pause after a request has failed in spite of its own retries. */
+/**
+ * The pause before a consumer repeats a request that has failed in spite of the client's own retries.
+ */
 export const RETRY_MS = 500;
 
-/** Whether a failure ends with the outage that has caused it. */
+/** Whether an error is transient, so that the request may succeed once the outage is over. */
 export function isPassing(error: unknown): boolean {
   return error instanceof KvError && (error.retryable || error.code === "session_expired");
 }

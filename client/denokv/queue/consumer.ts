@@ -1,5 +1,5 @@
-// One call of `listenQueue`: claims due messages while it has room, and sleeps until the signal key
-// changes or the next message is due.
+// One call of `listenQueue`: claims due messages while it is below its concurrency limit, and
+// sleeps until the signal key changes or the next message is due.
 //
 // An idle consumer notices messages that a rollback brings back only at the next `enqueue`.
 
@@ -36,7 +36,6 @@ import { WRITE_BYTES_MAX } from "./outbox.ts";
 import type { QueueWriter } from "./queue_writer.ts";
 import { Reaper } from "./reaper.ts";
 
-/** The options of a {@linkcode Consumer}. */
 export interface ConsumerContext {
   readonly connection: Connection;
   readonly writer: QueueWriter;
@@ -49,19 +48,25 @@ export interface ConsumerContext {
 const CONCURRENCY_DEFAULT = 100;
 const LEASE_MS_DEFAULT = 10_000;
 const LEASE_MS_MIN = 100;
-/** The messages of one claim. A reaper checks each of them, and their lease. */
+/**
+ * The greatest number of messages in one claim. To end a claim, a reaper needs a check for each
+ * message and one for the lease.
+ */
 const CLAIM_MESSAGES_MAX = MAX.checks - 1;
-/** Pauses stop growing after so many conflicts, so that a consumer that has lost often is not starved. */
+/**
+ * The backoff stops growing after this many conflicts, so that a consumer that often loses is not
+ * starved.
+ */
 const CONFLICTS_COUNTED_MAX = 3;
 
-/** A consumer of a queue. */
+/** Implements one `listenQueue` call: claims due messages, and passes them to the handler. */
 export class Consumer {
   readonly #context: ConsumerContext;
   readonly #concurrency: number;
   readonly #leaseMs: number;
-  /** Aborted when it claims no more messages. */
+  /** Aborted when the consumer stops claiming messages. Running handlers may still finish. */
   readonly #stopped = new AbortController();
-  /** Aborted when it waits for no more handlers. */
+  /** Aborted when the consumer no longer waits for its running handlers. */
   readonly #closed = new AbortController();
   readonly #signalled: Alarm;
   readonly #progressed: Alarm;
@@ -69,14 +74,18 @@ export class Consumer {
   readonly #deliveries: Deliveries;
   readonly #reaper: Reaper;
   #isSignalled = false;
-  /** Whether handlers run without a claim. */
+  /**
+   * Whether handlers are running for unclaimed messages, because the store is full and refuses claims.
+   */
   #lacksClaim = false;
-  /** The number of claims in a row that other consumers have overtaken. */
+  /** The number of consecutive claims that failed because another consumer took the messages first. */
   #conflicts = 0;
-  /** The number of messages that the last claim took, and how many of their size a write takes. */
+  /**
+   * The number of messages in the last claim, and how many messages of that size fit into one write.
+   */
   #last = { count: 0, countMax: CLAIM_MESSAGES_MAX };
 
-  /** @throws {TypeError} if an argument is wrong */
+  /** @throws {TypeError} if the handler or an option is invalid */
   constructor(context: ConsumerContext) {
     const { connection: { timers }, options, handler } = context;
     const { concurrency = CONCURRENCY_DEFAULT, leaseMs = LEASE_MS_DEFAULT } = options;
@@ -89,7 +98,8 @@ export class Consumer {
     }
     const reminder = new Reminder();
     const log = (error: unknown) => {
-      // Without a claim, a message uses up no attempt, and fails for as long as the store is full.
+      // Limit the logging. An unclaimed message uses up no attempt, and so fails again and again
+      // while the store is full.
       if (this.#lacksClaim && !reminder.isDue(timers.nowMs())) return;
       console.error("Exception in queue handler", error);
     };
@@ -108,7 +118,9 @@ export class Consumer {
     this.#reaper = new Reaper({ ...context, leaseMs, stopped, isOwn, onError });
   }
 
-  /** Runs until it is stopped or closed, or until a failure that no retry mends. */
+  /**
+   * Runs until the consumer is stopped or closed, or until a permanent failure, with which it rejects.
+   */
   async run(): Promise<void> {
     const { closing, options: { signal } } = this.#context;
     const deliveries = this.#deliveries;
@@ -157,7 +169,7 @@ export class Consumer {
   }
 
   async #claimAll(): Promise<void> {
-    // The first state of the watch begins the work.
+    // Wait for the watch first: its initial state starts the first claim.
     for (let idleMs = Infinity;;) {
       if (!this.#isSignalled && idleMs > 0) await this.#signalled.wait(idleMs);
       await this.#until(() => this.#room > 0);
@@ -173,11 +185,15 @@ export class Consumer {
     }
   }
 
-  /** Claims the first due messages. Returns the time until there are more, as far as it knows. */
+  /**
+   * Claims the next due messages. Returns how long to sleep before trying again, unless the signal
+   * key changes.
+   */
   async #claimNext(): Promise<number> {
     const { connection } = this.#context;
     const { count, countMax } = this.#last;
-    // After a conflict it takes a random part of a longer head, which others are less likely to take.
+    // After a conflict, read more of the queue and claim a random part of it, which other consumers
+    // are less likely to choose.
     const limit = Math.min(countMax, Math.max(this.#room, count) * 4 ** this.#conflicts);
     const { due, later } = delayedAt(connection.dateMs());
     const [ready = [], delayed = [], [next] = [], leases = []] = (await connection.read([
@@ -199,7 +215,7 @@ export class Consumer {
     return 0;
   }
 
-  /** Returns the first entries that one write takes. */
+  /** Returns as many of the first entries as fit into one write, and at least one. */
   #fitting(entries: readonly Stored[]): readonly Stored[] {
     let sizeBytes = 0;
     const fitting = entries.filter(({ value }, at) =>
@@ -213,7 +229,8 @@ export class Consumer {
   async #claim(waiting: readonly Waiting[]): Promise<void> {
     const { connection } = this.#context;
     const first = waiting[0]!.entry;
-    // Only one claim takes this version of the first message, so no other has this name.
+    // The claim is named after its first message. Only one claim can take this version of that
+    // message, so the name is unique.
     const name = [...decodeKey(first.key).slice(3), toHex(first.versionstamp)].join("-");
     const value = await leaseValue({ leaseMs: this.#leaseMs, usesAttempt: true });
     const lease = { name, key: keyIn("leases", name), value };
@@ -248,7 +265,10 @@ export class Consumer {
     await this.#pause.wait(backoffMs(this.#conflicts, connection.random()));
   }
 
-  /** Hands out a claim. If its lease may have ended while it was under way, renews that first. */
+  /**
+   * Passes the messages of a new claim to the handler. If the claim's write took more than half of
+   * the lease, it renews the lease first, and drops the claim if that is gone.
+   */
   async #begin(claim: Claim): Promise<void> {
     const { connection } = this.#context;
     const sentMs = connection.timers.nowMs();
@@ -262,8 +282,8 @@ export class Consumer {
   }
 
   /**
-   * A full store takes only deletions, and the backlog may be what fills it. So the consumer works
-   * without a claim, at the price that other consumers may get the same messages.
+   * Runs the handler for messages without claiming them. A full store accepts only deletions, and the
+   * queue's backlog may be what fills it. The price is that other consumers may get the same messages.
    */
   async #deliverUnclaimed(waiting: readonly Waiting[]): Promise<void> {
     const deliveries = this.#deliveries;
@@ -281,7 +301,7 @@ export class Consumer {
   }
 }
 
-/** Decodes entries, and returns the first ones that may share a claim. */
+/** Decodes entries, and returns the leading ones that may be claimed together (see `needsOwnClaim`). */
 function sharingClaim(entries: readonly Stored[]): readonly Waiting[] {
   const waiting: Waiting[] = [];
   for (const entry of entries) {

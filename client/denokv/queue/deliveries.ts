@@ -14,29 +14,31 @@ import { copy, exists, leaseValue, messageOf, remove, set, type Stored } from ".
 import { type Change, type ChangeOutcome, Outbox } from "./outbox.ts";
 import { type QueueWriter, SIGNAL } from "./queue_writer.ts";
 
-/** The options of {@linkcode Deliveries}. */
 export interface DeliveriesContext {
   readonly connection: Connection;
   readonly writer: QueueWriter;
   readonly handler: (value: never, delivery: KvDelivery) => unknown;
   readonly onError: (error: unknown) => void;
   readonly leaseMs: number;
-  /** Aborted when nothing waits for handlers any more. */
+  /** Aborted when the consumer no longer waits for its running handlers. */
   readonly closing: AbortSignal;
-  /** Called when a handler has ended, or a result is written. */
+  /** Called when a handler has ended, or the write of a result has ended. */
   readonly onProgress: () => void;
 }
 
-/** The result of a delivery. An `excused` one has not succeeded, through no fault of its message. */
+/**
+ * The result of one delivery. `excused` means that it did not succeed for a reason unrelated to the
+ * message, such as a close or an outage, and so uses up no attempt.
+ */
 type Result =
   | { readonly kind: "handled" | "excused" }
   | { readonly kind: "failed"; readonly error: string };
 
 const ERROR_LENGTH_MAX = 1_000;
 
-/** The deliveries of one consumer. */
+/** Runs the handlers of one consumer, and writes their results to the store. */
 export class Deliveries {
-  /** The number of results that are not written yet. */
+  /** The number of results and other changes that are still being written to the store. */
   unwritten = 0;
   readonly #context: DeliveriesContext;
   readonly #outbox: Outbox;
@@ -53,17 +55,20 @@ export class Deliveries {
     closing.addEventListener("abort", () => this.#onClose(), { once: true });
   }
 
-  /** The number of handlers that run. */
+  /** The number of handlers that are running. */
   get running(): number {
     return this.#running.size;
   }
 
-  /** Whether it renews a lease key. */
+  /** Whether a lease key belongs to a claim that this consumer holds and renews. */
   holds(key: string): boolean {
     return this.#claims.has(key);
   }
 
-  /** Hands claimed messages to the handler; after a close it puts them back. */
+  /**
+   * Passes the messages of a claim to the handler. If the consumer is closed, returns them to the
+   * queue instead.
+   */
   begin(claim: Claim): void {
     const { lease, messages, versionstamp } = claim;
     const held = this.#claims.add(claim);
@@ -91,7 +96,7 @@ export class Deliveries {
     }
   }
 
-  /** Hands a message to the handler where it waits, and deletes it after a success. */
+  /** Passes a message to the handler without claiming it, and deletes it if the handler succeeds. */
   beginUnclaimed({ entry, message }: Waiting, onSuccess: () => void): void {
     const onResult = ({ kind }: Result) => {
       if (kind !== "handled") return;
@@ -101,13 +106,19 @@ export class Deliveries {
     void this.#deliver(new Delivery(message), { message, onResult });
   }
 
-  /** Marks a claim that may have been written, and whose messages it has not handed out. */
+  /**
+   * Abandons a claim that may have been written, but whose messages were never delivered. It marks
+   * the lease so that its expiry uses up no attempt.
+   */
   disown(lease: ClaimLease): void {
-    // A reaper ends the claim in any case.
+    // A failure is ignored, since a reaper ends the claim in any case.
     this.#excused(lease).then((change) => this.#outbox.send(change)).catch(() => {});
   }
 
-  /** Drops the results of handlers that end later. Their messages return when their lease ends. */
+  /**
+   * Stops recording results. The messages of handlers that are still running return to the queue
+   * when their lease expires.
+   */
   end(): void {
     this.#isOver = true;
     for (const held of this.#claims.all()) held.end();
@@ -121,7 +132,7 @@ export class Deliveries {
     for (const delivery of this.#running) delivery.lose(reason);
   }
 
-  /** Returns the change after which the end of a lease uses no attempt of its messages. */
+  /** Returns the change that marks a lease so that its expiry uses up no attempt of its messages. */
   async #excused({ key }: ClaimLease): Promise<Change> {
     const value = await leaseValue({ leaseMs: this.#context.leaseMs, usesAttempt: false });
     return { check: exists(key), mutations: [set(key, value)] };
@@ -160,7 +171,7 @@ export class Deliveries {
     onProgress();
   }
 
-  /** Tells the program of a result that does not count, because its claim was lost. */
+  /** Calls `onError` if a handler's result does not count because the claim of its message was lost. */
   #reportLoss({ loss, isInterrupted }: Delivery, outcome: ChangeOutcome): void {
     const { onError, closing } = this.#context;
     if (closing.aborted) return;
@@ -183,7 +194,10 @@ export class Deliveries {
     this.#context.onProgress();
   }
 
-  /** Returns the mutations that put a message at its next place. */
+  /**
+   * Returns the mutations that follow from a delivery's result: none after a success, and otherwise
+   * those that requeue the message or store it as failed.
+   */
   async #mutationsAfter(entry: Stored, result: Result): Promise<readonly Mutation[]> {
     const { writer } = this.#context;
     if (result.kind !== "failed") {

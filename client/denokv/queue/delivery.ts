@@ -3,19 +3,22 @@
 import type { KvDelivery } from "../deno_kv.ts";
 import type { Message, Stored } from "./layout.ts";
 
-/** A message that a consumer has read. */
+/** A waiting message that a consumer has read from the queue. */
 export interface Waiting {
-  /** Its entry, as it waited. */
+  /** The message's entry under `ready` or `delayed`, as it was read. */
   readonly entry: Stored;
   readonly message: Message;
 }
 
 /** The state of one call of a handler. */
 export class Delivery {
-  /** The second argument of the handler. */
+  /** The object that the handler gets as its second argument. */
   readonly context: KvDelivery;
   #loss: Error | undefined;
-  /** Created when the handler reads its signal. */
+  /**
+   * The controller of the handler's `signal`. It is created only when the handler first reads that
+   * property.
+   */
   #controller: AbortController | undefined;
 
   constructor({ attempts = 0 }: Message) {
@@ -28,7 +31,7 @@ export class Delivery {
     };
   }
 
-  /** The reason for which the claim has ended or may have ended. */
+  /** The reason why the message's claim was lost or may have been lost; undefined while it is held. */
   get loss(): Error | undefined {
     return this.#loss;
   }
@@ -38,7 +41,7 @@ export class Delivery {
     return this.#controller?.signal.aborted ?? false;
   }
 
-  /** Aborts the signal, unless it is aborted. */
+  /** Records that the claim is lost, and aborts the handler's signal. Only the first reason is kept. */
   lose(reason: Error): void {
     this.#loss ??= reason;
     this.#controller?.abort(this.#loss);

@@ -8,25 +8,24 @@ import { set, type Stored } from "./layout.ts";
 import type { Outbox } from "./outbox.ts";
 import { BEATS_PER_LEASE } from "./reaper.ts";
 
-/** The lease of a claim. */
+/** The lease key of a claim, which its consumer rewrites periodically to show that it is alive. */
 export interface ClaimLease {
   readonly name: string;
   readonly key: string;
   readonly value: KvValue;
 }
 
-/** Messages that one write has claimed. */
+/** A batch of queue messages that a consumer has claimed with one write. */
 export interface Claim {
   readonly lease: ClaimLease;
-  /** The versionstamp of that write. */
+  /** The versionstamp of the write that claimed the messages. */
   readonly versionstamp: string;
   /** The time at which the last write of the lease was sent. */
   readonly sentMs: number;
-  /** Each message, with its key among the running ones. */
+  /** The claimed messages, each with its new key under `running`. */
   readonly messages: readonly (Waiting & { readonly key: string })[];
 }
 
-/** The options of a {@linkcode HeldClaim}. */
 export interface HeldClaimContext {
   readonly timers: Timers;
   readonly outbox: Outbox;
@@ -37,25 +36,28 @@ export interface HeldClaimContext {
 
 const WHAT = "claim of a message";
 
-/** Returns the error for a lost message. */
+/** Creates the error that tells a handler that the claim of its message was lost. */
 export function lostMessage(kind: ClaimLostError["kind"], cause?: unknown): ClaimLostError {
   return new ClaimLostError(WHAT, kind, cause);
 }
 
-/** One claim, from its write until its last result. */
+/**
+ * A claim that a consumer holds until all its messages have results. Renews the lease, and tells
+ * the handlers of a loss.
+ */
 export class HeldClaim {
   readonly lease: ClaimLease;
-  /** The deliveries whose handlers run, by their keys among the running messages. */
+  /** The deliveries whose handlers are running, by their message's key under `running`. */
   readonly deliveries: Map<string, Delivery> = new Map();
   readonly #context: HeldClaimContext;
   readonly #versionstamp: string;
   /** The time until which no reaper can end the lease. */
   #safeUntilMs = 0;
   #cancelExpiry = () => {};
-  /** The number of beats since the last successful renewal was sent. */
+  /** The number of renewal intervals that have passed since the last successful renewal was sent. */
   #beats: number;
   #isRenewing = false;
-  /** The refusal of the last renewal. */
+  /** The error of the last renewal, if it failed. */
   #failure: unknown;
   #isEnded = false;
 
@@ -68,7 +70,10 @@ export class HeldClaim {
     this.#extend(sentMs);
   }
 
-  /** Whether the consumer runs, and the store has left its renewals unconfirmed for long. */
+  /**
+   * Whether the store seems unreachable: the process has kept running, but for most of the lease's
+   * length no renewal was confirmed.
+   */
   get isCutOff(): boolean {
     return this.#beats >= BEATS_PER_LEASE - 1;
   }
@@ -87,18 +92,24 @@ export class HeldClaim {
       this.#beats -= beats;
       this.#extend(sentMs);
     } catch (error) {
-      // The next beat tries again.
+      // The next renewal interval tries again.
       this.#failure = error;
     }
     this.#isRenewing = false;
   }
 
-  /** Tells the handlers if a reaper may have ended the lease. */
+  /**
+   * Aborts the handlers' signals if the lease has gone unrenewed for so long that a reaper may have
+   * ended it.
+   */
   expireIfOverdue(): void {
     if (this.#context.timers.nowMs() >= this.#safeUntilMs) this.#expire();
   }
 
-  /** Tells the handlers whose messages are not among these running ones. */
+  /**
+   * Compares the claim with the store's `running` entries. Aborts the signal of each handler whose
+   * message was deleted or overwritten.
+   */
   compare(running: readonly Stored[]): void {
     const versionstamps = new Map(running.map(({ key, versionstamp }) => [key, versionstamp]));
     for (const [key, delivery] of this.deliveries) {
@@ -108,7 +119,7 @@ export class HeldClaim {
     }
   }
 
-  /** Stops its timer. */
+  /** Stops the timer that reports the expiry of the lease. */
   end(): void {
     this.#isEnded = true;
     this.#cancelExpiry();

@@ -8,19 +8,21 @@ import { rangeIn, storedIn } from "./layout.ts";
 import type { Outbox } from "./outbox.ts";
 import { BEATS_PER_LEASE } from "./reaper.ts";
 
-/** The options of {@linkcode HeldClaims}. */
 export interface HeldClaimsContext {
   readonly connection: Connection;
   readonly outbox: Outbox;
   readonly leaseMs: number;
-  /** Aborted when nothing waits for handlers any more. */
+  /** Aborted when the consumer no longer waits for its running handlers. */
   readonly closing: AbortSignal;
 }
 
-/** The longest pause between two checks. A watch would take a connection for every ten messages. */
+/**
+ * The longest interval between two reads that check whether the claimed messages still exist. It
+ * polls because a watch would take a connection for every ten messages.
+ */
 const CHECK_MS_MAX = 500;
 
-/** The claims of one consumer. */
+/** Renews the claims that one consumer holds, and checks periodically that they still exist. */
 export class HeldClaims {
   readonly #context: HeldClaimsContext;
   /** The claims by the keys of their leases. */
@@ -31,7 +33,7 @@ export class HeldClaims {
     this.#context = context;
   }
 
-  /** Whether it renews a lease key. */
+  /** Whether a lease key belongs to one of these claims. */
   has(key: string): boolean {
     return this.#claims.has(key);
   }
@@ -55,20 +57,20 @@ export class HeldClaims {
     this.#claims.delete(held.lease.key);
   }
 
-  /** Renews and checks the claims until the close. */
+  /** Starts the loops that renew and check the claims until the consumer is closed. */
   keep(): void {
     const beatMs = this.#context.leaseMs / BEATS_PER_LEASE;
     void this.#repeat(beatMs, () => this.#claims.forEach((held) => void held.beat()));
     let earlier = new Set<HeldClaim>();
     void this.#repeat(Math.min(beatMs, CHECK_MS_MAX), () => {
-      // A claim that lasts less than one pause costs no read.
+      // Only check claims that existed at the previous check, so that a short claim costs no read.
       const lasting = this.all().filter((held) => earlier.has(held) && held.deliveries.size > 0);
       earlier = new Set(this.all());
       return this.#check(lasting);
     });
   }
 
-  /** Runs work after each pause, while there are claims. */
+  /** Runs work every `pauseMs` while there are claims, until the consumer is closed. */
   async #repeat(pauseMs: number, work: () => void | Promise<void>): Promise<void> {
     const { connection: { timers }, closing } = this.#context;
     const wakeup = new Alarm(timers, closing);
@@ -90,7 +92,8 @@ export class HeldClaims {
         limit: MAX.checks,
         keysOnly: true,
       }));
-      // If the read fails, the lease tells of an outage, and the write of each result is checked.
+      // A failed read can be ignored: the lease's expiry reveals an outage, and the write of each
+      // result has its own check.
       const found = await this.#context.connection.read(ranges).catch(() => null);
       if (found === null) return;
       some.forEach((held, index) => held.compare(storedIn(found[index])));

@@ -35,21 +35,29 @@ export interface Message {
   readonly keysIfUndelivered?: readonly KvKey[];
   /** The number of attempts that have failed. */
   readonly attempts?: number;
-  /** The number of claims that ended without a result. */
+  /**
+   * The number of times that the message's claim expired without a result, as when its listener died.
+   */
   readonly losses?: number;
-  /** The reason for which it has failed for good. */
+  /**
+   * The error of the last attempt if the message has failed for good, or the reason why it cannot
+   * be decoded.
+   */
   readonly error?: string;
 }
 
-/** An entry of a response. */
+/** An encoded queue entry that was read from the store, with all fields present. */
 export type Stored = Required<Pick<KvEntry, "key" | "value" | "encoding" | "versionstamp">>;
 
-/** The key that consumers watch. */
+/** The key that every enqueue writes. Consumers watch it to learn of new messages. */
 export const SIGNAL_KEY: string = encodeKey([QUEUE, SIGNAL_PART]);
-/** All keys of the queue. */
+/** The range that contains all keys of the queue. */
 export const QUEUE_RANGE: Bounds = below(encodeKey([QUEUE]));
 
-/** Whether a range holds the whole queue, and so must skip it. One within the queue shows its keys. */
+/**
+ * Whether a range contains the whole queue, whose keys a list or count must then hide. A range
+ * inside the queue shows them.
+ */
 export function spansQueue({ start, end }: Bounds): boolean {
   return start < QUEUE_RANGE.start && end > QUEUE_RANGE.end;
 }
@@ -59,12 +67,14 @@ export function keyIn(folder: Folder, ...parts: readonly string[]): string {
   return encodeKey([QUEUE, folder, ...parts]);
 }
 
-/** Returns the keys below a key of the queue. */
+/** Returns the range of all keys below a key of the queue. */
 export function rangeIn(folder: Folder, ...parts: readonly string[]): Bounds {
   return below(keyIn(folder, ...parts));
 }
 
-/** Returns the delayed messages that are due at a time, and the others. */
+/**
+ * Splits the key range of the delayed messages into those that are due at a time, and the later ones.
+ */
 export function delayedAt(dateMs: number): { readonly due: Bounds; readonly later: Bounds } {
   const { start, end } = rangeIn("delayed");
   const border = keyIn("delayed", timePart(dateMs + 1));
@@ -76,13 +86,16 @@ export function timeMsOf({ key }: Stored): number {
   return Date.parse(String(decodeKey(key)[2]));
 }
 
-/** Returns the entries of a range. */
+/** Returns the entries of a range's response, with defaults for the fields that protobuf omits. */
 export function storedIn(range: { readonly values?: readonly KvEntry[] } = {}): readonly Stored[] {
   const defaults = { key: "", value: new Uint8Array(), encoding: 0, versionstamp: "" };
   return (range.values ?? []).map((entry) => ({ ...defaults, ...entry }));
 }
 
-/** Returns the message of an entry. One that this runtime cannot read has its bytes and an `error`. */
+/**
+ * Decodes the message in an entry. If this runtime cannot decode it, returns a message with the raw
+ * bytes as its value, an `error`, and no retries.
+ */
 export function messageOf({ value, encoding }: Stored): Message {
   try {
     const message = decodeValue(value, encoding);
@@ -101,17 +114,17 @@ export function messageOf({ value, encoding }: Stored): Message {
   }
 }
 
-/** The value of a lease key. */
+/** The decoded value of a claim's lease key. */
 export interface LeaseTerms {
-  /** The silence after which a reaper ends the lease. */
+  /** The time without a renewal after which a reaper ends the lease. */
   readonly leaseMs: number;
-  /** Whether its end uses an attempt of its messages. It does not after a clean close. */
+  /** Whether the lease's expiry uses up an attempt of its messages. It does not after a clean close. */
   readonly usesAttempt: boolean;
 }
 
 /**
- * Encodes the value of a lease key: its length, as a string if its end uses an attempt. Earlier
- * releases read both forms. They write a number, and leave it as it is when they close.
+ * Encodes the value of a lease key: `leaseMs` as a string if `usesAttempt`, and otherwise as a number.
+ * Earlier releases read both forms. They always write a number, and do not rewrite it when they close.
  */
 export async function leaseValue({ leaseMs, usesAttempt }: LeaseTerms): Promise<KvValue> {
   return await encodeValue(usesAttempt ? `${leaseMs}` : leaseMs);
@@ -123,7 +136,7 @@ export function leaseTermsOf({ value, encoding }: Stored): LeaseTerms {
   return { leaseMs: Number(length), usesAttempt: typeof length === "string" };
 }
 
-/** Returns the condition that a key exists: no reaper has deleted it. */
+/** Returns the check that a key exists. It is used to confirm that no reaper has deleted a lease. */
 export function exists(key: string): Check {
   return { key, versionstamp: "", relation: RELATIONS.indexOf("!=") };
 }

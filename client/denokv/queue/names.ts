@@ -4,16 +4,16 @@
 /** The first part of all keys of the queue. */
 export const QUEUE = "raftkv:queue";
 
-/** The second part of the key that consumers watch. */
+/** The second part of the signal key, which consumers watch to learn of new messages. */
 export const SIGNAL_PART = "signal";
 
-/** The second part of the other keys. */
+/** The second part of a queue's key, which gives the state of a message or marks a lease. */
 export type Folder = "ready" | "delayed" | "running" | "leases" | "failed";
 
-/** Begins the error of a message that a consumer could not decode. */
+/** The beginning of the stored error of a message that a consumer could not decode. */
 export const UNREADABLE = "Cannot read the message";
 
-/** Returns a time as a key part that sorts by it. */
+/** Formats a time as an ISO 8601 key part, so that keys sort by time. */
 export function timePart(dateMs: number): string {
   return new Date(Math.ceil(dateMs)).toISOString();
 }

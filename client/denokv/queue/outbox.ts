@@ -1,9 +1,10 @@
 // Batches the small changes of a consumer. Changes that arrive during one write form the next
 // write.
 //
-// These writes skip the queue of the program's own, so that an import does not delay the renewal of a claim.
-// All of them do, because they must keep their order: a renewal is a set without a check, and would bring
-// back a lease that a later change has removed.
+// These writes bypass the client's queue for the program's own writes, so that a bulk import does
+// not delay the renewal of a claim. All of the consumer's changes go this way, because they must
+// keep their order: a renewal is a set without a check, and would bring back a lease that a later
+// change has removed.
 
 import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
@@ -13,12 +14,15 @@ import { Alarm, isPassing, RETRY_MS } from "./alarm.ts";
 
 /** Mutations that are applied together. Applying them twice must do no harm. */
 export interface Change {
-  /** If it does not hold, the change is dropped. */
+  /** An optional condition. If it does not hold, the change is dropped. */
   readonly check?: Check;
   readonly mutations: readonly Mutation[];
 }
 
-/** The outcome of a change. It is `unknown` if the check failed after a write that may have applied it. */
+/**
+ * The outcome of a change. `dropped` means that its check failed. `unknown` means that the check
+ * failed on a retry, after an earlier write that may have applied the change.
+ */
 export type ChangeOutcome = "applied" | "dropped" | "unknown";
 
 interface Pending extends Change {
@@ -26,10 +30,13 @@ interface Pending extends Change {
   readonly reject: (error: unknown) => void;
 }
 
-/** The size of the keys and values in a write of a consumer, unless one message needs more. */
+/**
+ * The limit on the keys and values in one write of a consumer, in bytes. A single message may
+ * exceed it.
+ */
 export const WRITE_BYTES_MAX = 524_288;
 
-/** The changes that a consumer has yet to write, in order. */
+/** Writes a consumer's changes to the store in order, in batches, and retries them through outages. */
 export class Outbox {
   readonly #connection: Connection;
   readonly #closing: AbortSignal;
@@ -37,14 +44,17 @@ export class Outbox {
   readonly #waiting: Pending[] = [];
   #isSending = false;
 
-  /** @param closing Ends the retries. */
+  /** @param closing Stops the retries when it is aborted. */
   constructor(connection: Connection, closing: AbortSignal) {
     this.#connection = connection;
     this.#closing = closing;
     this.#pause = new Alarm(connection.timers, closing);
   }
 
-  /** Writes a change, also through an outage. Rejects if the store refuses it. */
+  /**
+   * Writes a change, retrying through an outage. Rejects if the store refuses it, or if it fails
+   * after the close.
+   */
   send(change: Change): Promise<ChangeOutcome> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ ...change, resolve, reject });
@@ -87,7 +97,10 @@ export class Outbox {
     }
   }
 
-  /** Finds the changes that the store refuses, and writes the others. */
+  /**
+   * Splits a batch that the store refused, until the offending changes are found. Those are
+   * rejected, and the others written.
+   */
   async #isolate(batch: readonly Pending[], error: unknown): Promise<void> {
     if (batch.length === 1) return batch[0]!.reject(error);
     await this.#write(batch.slice(0, batch.length >> 1));
@@ -95,7 +108,7 @@ export class Outbox {
   }
 }
 
-/** Returns the number of changes at the front that one write takes: at least one. */
+/** Returns how many of the first changes fit into one write; at least one. */
 function fittingCount(changes: readonly Change[]): number {
   let checks = 0;
   let count = 0;

@@ -6,7 +6,7 @@ import { MAX, refusal } from "../refusal.ts";
 import { keyIn, type Message, set, SIGNAL_KEY } from "./layout.ts";
 import { type Folder, timePart } from "./names.ts";
 
-/** The mutation that wakes the consumers. Every write with a waiting message has it. */
+/** The mutation that wakes the consumers. Every write that adds a waiting message includes it. */
 export const SIGNAL: Mutation = set(SIGNAL_KEY, {
   data: new Uint8Array(),
   encoding: ENCODING.bytes,
@@ -15,10 +15,13 @@ export const SIGNAL: Mutation = set(SIGNAL_KEY, {
 const DAY_MS = 86_400_000;
 const DELAY_MS_MAX = 30 * DAY_MS;
 const BACKOFF_MS_MAX = 3_600_000;
-/** The time for which a failed message is kept. */
+/** How long a message that has failed for good is kept before it expires. */
 const FAILED_MS = 7 * DAY_MS;
 
-/** Gives the messages of one client their keys. */
+/**
+ * Builds the mutations that add queue messages, under unique keys that keep one client's messages
+ * in order.
+ */
 export class QueueWriter {
   readonly #dateMs: () => number;
   #serial = 0;
@@ -27,12 +30,15 @@ export class QueueWriter {
     this.#dateMs = dateMs;
   }
 
-  /** Returns the mutation that adds an encoded message to those that wait. */
+  /**
+   * Returns the mutation that enqueues an encoded message: as `delayed` if it has a delay, else as
+   * `ready`.
+   */
   waiting(value: KvValue, delayMs: number): Mutation {
     return this.#append(delayMs > 0 ? "delayed" : "ready", { value, delayMs });
   }
 
-  /** Returns the mutation that adds an encoded message to the failed ones. */
+  /** Returns the mutation that stores an encoded message as `failed`, with an expiry. */
   failed(value: KvValue): Mutation {
     const expireAtMs = Math.ceil(this.#dateMs() + FAILED_MS);
     return { ...this.#append("failed", { value, delayMs: 0 }), expireAtMs };
@@ -46,7 +52,7 @@ export class QueueWriter {
 }
 
 /**
- * Returns the message for the arguments of `enqueue`.
+ * Validates the arguments of `enqueue`, and returns the message to store.
  *
  * @throws {TypeError} if an option is out of range
  */

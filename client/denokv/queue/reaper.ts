@@ -1,4 +1,5 @@
-// Returns the messages of dead consumers to the queue, or gives up those without attempts left.
+// Returns the messages of dead consumers to the queue, or marks them as failed if they have no
+// attempts left.
 //
 // A consumer is dead if its lease key has kept its versionstamp for the length of the lease. Each
 // reaper measures that by its own monotonic clock, and only while the cluster responds. Neither
@@ -23,29 +24,32 @@ import {
 } from "./layout.ts";
 import { type QueueWriter, SIGNAL } from "./queue_writer.ts";
 
-/** The options of a {@linkcode Reaper}. */
 export interface ReaperContext {
   readonly connection: Connection;
   readonly writer: QueueWriter;
-  /** The length of this consumer's own leases. */
+  /** The length of this consumer's own leases, from which the reaper derives its polling interval. */
   readonly leaseMs: number;
-  /** Whether this consumer renews a lease key. */
+  /** Whether a lease key belongs to this consumer, so that the reaper must skip it. */
   readonly isOwn: (key: string) => boolean;
   readonly onError: (error: unknown) => void;
   readonly stopped: AbortSignal;
 }
 
-/** A lease is renewed, and looked at, this often within its length. */
+/**
+ * How many times a consumer renews a lease, and a reaper checks the leases, within one lease length.
+ */
 export const BEATS_PER_LEASE = 4;
 const LOSS_DELAY_MS_MAX = 3_600_000;
 const LOSS_ERROR = "Lost the claim of a message: Its listener has died, hangs or is cut off";
 
-/** Looks at the leases of a queue for as long as there are any. */
+/**
+ * Finds the claims of dead consumers and releases their messages. It polls the leases while any exist.
+ */
 export class Reaper {
   readonly #context: ReaperContext;
   readonly #wanted: Alarm;
   #isWanted = false;
-  /** The time for which each version of a lease key has been seen, by key and versionstamp. */
+  /** How long each lease has been seen without a renewal, by its key and versionstamp. */
   #silences = new Map<string, number>();
 
   constructor(context: ReaperContext) {
@@ -53,7 +57,7 @@ export class Reaper {
     this.#wanted = new Alarm(context.connection.timers, context.stopped);
   }
 
-  /** Tells it that there are leases. */
+  /** Tells the reaper that leases exist, so that it starts to poll them. */
   onLeases(): void {
     this.#isWanted = true;
     this.#wanted.ring();
@@ -99,7 +103,10 @@ export class Reaper {
     this.#silences = silences;
   }
 
-  /** Ends a lease, unless its consumer or another reaper has written meanwhile. */
+  /**
+   * Ends an expired lease, and requeues or fails its messages. Does nothing if its consumer or
+   * another reaper has written meanwhile.
+   */
   async #reap(lease: Stored): Promise<void> {
     const { connection } = this.#context;
     const range = rangeIn("running", String(decodeKey(lease.key)[2]));
@@ -136,15 +143,18 @@ export class Reaper {
       await this.#replace(ended, await givenUp(writer, failed));
     } catch (error) {
       if (!(error instanceof KvError && error.code === "permission_denied")) throw error;
-      // A key that the listeners may not write must not end them one after another.
+      // Fail the message without its `keysIfUndelivered`. A key that the listeners may not write
+      // would otherwise stop them one after another.
       const withoutKeys = await givenUp(writer, { ...failed, keysIfUndelivered: [] });
       if (await this.#replace(ended, withoutKeys)) onError(error);
     }
   }
 
   /**
-   * Any message of a shared claim may be what has killed the consumer, and the handlers of the
-   * others may never have run. So none uses its last attempt, and growing random delays part them.
+   * Returns the mutation that requeues a message of a dead consumer. If the claim had several
+   * messages, any of them may have killed the consumer, and the handlers of the others may never
+   * have run. So none of them uses up its last attempt, and growing random delays separate them
+   * into different claims.
    */
   async #returned(
     message: Message,

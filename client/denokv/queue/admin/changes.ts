@@ -1,8 +1,8 @@
 // Retries and discards failed messages.
 //
-// Each message moves in a transaction of its own, on the condition that its key is unchanged. Of
-// several operators only one moves it, and a repeated request moves nothing. One request carries many
-// such transactions.
+// Each message is moved by its own transaction, on the condition that its key is unchanged. So if
+// several operators try at once only one moves it, and a repeated request moves nothing. One
+// request carries many such transactions.
 
 import { batchesOf, type BatchLimits } from "@raftkv/client/bulk/internal";
 import type { KeyValueJson } from "@raftkv/core/api";
@@ -11,24 +11,31 @@ import { idOfKey, prefixOfQueue, readyKeyOf, signalKeyOf } from "./paths.ts";
 import type { QueueStore, TxnJson } from "./store.ts";
 
 /**
- * Failed messages of a database: some by their ids, or all that had failed at a revision. The latter
- * spares those that the operator has not seen, and those that fail again during a retry.
+ * Selects failed messages of a database: either by id, or all that had failed by a revision.
+ * Selecting by revision leaves out messages that the operator has not seen, and those that fail
+ * again during a retry.
  */
 export type FailedSelection =
   & { readonly database: string }
   & ({ readonly ids: readonly string[] } | { readonly revision: number });
 
-/** The outcome of the selected messages. */
+/** Counts what happened to the failed messages that were selected for a retry or a discard. */
 export interface Handled {
-  /** The number that were retried or discarded. */
+  /** The number of messages that were retried or discarded. */
   readonly changed: number;
-  /** The number that another operator or their expiry took first. */
+  /**
+   * The number of messages that were skipped because they were no longer there, as after their
+   * expiry or another operator's change.
+   */
   readonly gone: number;
-  /** The number that stay among the failed ones, because no listener could read them. */
+  /**
+   * The number of messages that were not retried because no listener could decode them. They stay
+   * failed.
+   */
   readonly unreadable: number;
 }
 
-/** The options of a change of many messages. */
+/** The abort signal and progress callback for retrying or discarding many messages. */
 export interface ChangeOptions {
   /** Ends the work between two requests. It then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -36,7 +43,10 @@ export interface ChangeOptions {
   readonly onProgress?: (messages: number) => void;
 }
 
-/** A request has at most 128 operations: three for each retry, and two for the signal. */
+/**
+ * The number of messages per request. A request may have 128 operations: each retry takes three,
+ * and writing the signal key takes two.
+ */
 const BATCH_MESSAGES = 42;
 const BATCH: BatchLimits<TxnJson> = {
   itemsMax: BATCH_MESSAGES,
@@ -45,11 +55,11 @@ const BATCH: BatchLimits<TxnJson> = {
 };
 const PAGE_MESSAGES = 10 * BATCH_MESSAGES;
 
-/** The fields that a message gains by failing. */
+/** The fields that failed attempts add to a stored message. A retry removes them. */
 const FAILURE_FIELDS = ["attempts", "losses", "error"];
 
 /**
- * Puts failed messages at the end of their queue, each with all the attempts of a new one.
+ * Moves failed messages back to the end of their queue, and resets their count of attempts.
  *
  * @param options `dateMs` is the time at which they become ready.
  */
@@ -94,9 +104,9 @@ function retryOf(entry: KeyValueJson, key: string | null): TxnJson | null {
 }
 
 interface Change extends ChangeOptions {
-  /** Returns the transaction of a message; null to leave it. */
+  /** Returns the transaction that retries or discards a message; null to leave the message as it is. */
   readonly txnOf: (entry: KeyValueJson) => TxnJson | null;
-  /** The further transactions of each request. */
+  /** Transactions that are added to every request, such as the write that wakes the listeners. */
   readonly always: readonly TxnJson[];
 }
 
@@ -140,7 +150,8 @@ async function* pagesOf(
   const prefix = prefixOfQueue(database, "failed");
   const { items: [last] } = await store.listPage({ prefix, limit: 1, reverse: true });
   if (last === undefined) return;
-  // A cursor would need the history of its revision, which these very changes push out.
+  // Page by key, not by cursor. A cursor needs the history of its revision, which these very
+  // changes may push out.
   for (let start = prefix;;) {
     const range = { start, end: `${last.key}\0` };
     const { items, cursor } = await store.listPage({ ...range, limit: PAGE_MESSAGES });

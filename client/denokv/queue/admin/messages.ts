@@ -1,4 +1,4 @@
-// Reads single messages of a queue for people.
+// Reads single messages of a queue, to show them to an operator.
 
 import type { KeyValueJson } from "@raftkv/core/api";
 import { printValue } from "@raftkv/core/deno-kv";
@@ -7,21 +7,26 @@ import { UNREADABLE } from "../names.ts";
 import { dueAt, failedKeyOf, idOfKey, prefixOfQueue, timeMsIn } from "./paths.ts";
 import type { QueueStore } from "./store.ts";
 
-/** A waiting or failed message. */
+/** A waiting or failed queue message, as it is shown to an operator. */
 export interface QueueMessage {
-  /** Its name among the failed messages of its queue. */
+  /** The id by which an operator selects the message among the failed ones of its queue. */
   readonly id: string;
-  /** Its key in the store. */
+  /** The message's key in the store. */
   readonly key: string;
-  /** The time at which it became due or was given up, in milliseconds since 1970. */
+  /** The time at which the message became due, or failed for good, in milliseconds since 1970. */
   readonly timeMs: number | null;
-  /** The number of its failed attempts. */
+  /** The number of failed delivery attempts. */
   readonly attempts: number;
-  /** The error of its last attempt as it is stored; null unless it was given up. */
+  /** The stored error of the last attempt; null unless the message has failed for good. */
   readonly error: string | null;
-  /** Its value in the notation of Deno KV, in one line that is safe to show; a long one is cut. */
+  /**
+   * The message's value in the notation of Deno KV, as one line that is safe to show. A long value
+   * is truncated.
+   */
   readonly value: string;
-  /** Whether it can wait again: a listener could read it. */
+  /**
+   * Whether the message can be put back into the queue, which requires that a listener can decode it.
+   */
   readonly isRetryable: boolean;
 }
 
@@ -69,8 +74,9 @@ export async function failedEntry(
 }
 
 /**
- * Returns the content of an entry that can wait again, or null. In place of a message that it could
- * not decode, a listener stores the bytes, which no handler must get as a value.
+ * Returns the stored object of a failed message if it can be retried; else null. A message that a
+ * listener could not decode is not retryable: the listener stored its raw bytes instead, and no
+ * handler must get those as a value.
  */
 export function retryableObjectOf(entry: KeyValueJson): StoredObject | null {
   const object = storedObjectOf(encodedOf(entry));

@@ -4,29 +4,34 @@ import { storedKeyOf } from "@raftkv/core/deno-kv";
 import { type Folder, QUEUE, SIGNAL_PART, timePart } from "../names.ts";
 import type { Range } from "./store.ts";
 
-/** Returns the prefix of a database's queue, or of one of its folders. */
+/** Returns the key prefix of a database's queue in the store, or of one part of it, such as `ready`. */
 export function prefixOfQueue(database: string, folder?: Folder): string {
   return `${storedKeyOf({ database, parts: folder ? [QUEUE, folder] : [QUEUE] })}/`;
 }
 
-/** Returns the key that the consumers of a queue watch. */
+/** Returns the signal key of a queue, which consumers watch to learn of new messages. */
 export function signalKeyOf(database: string): string {
   return storedKeyOf({ database, parts: [QUEUE, SIGNAL_PART] });
 }
 
-/** Returns the delayed messages that are due at a time. */
+/** Returns the key range of the delayed messages that are due at a time. */
 export function dueAt(database: string, dateMs: number): Range {
   const start = prefixOfQueue(database, "delayed");
   return { start, end: `${start}'${timePart(dateMs + 1)}'` };
 }
 
-/** Returns the time in a key, or in a prefix, below a folder of a queue; null if it has none. */
+/**
+ * Parses the time out of a queue message's key, or out of a prefix of that key; null if it has none.
+ */
 export function timeMsIn(key: string): number | null {
   const timeMs = Date.parse(key.split("/")[4]?.slice(1, -1) ?? "");
   return Number.isNaN(timeMs) ? null : timeMs;
 }
 
-/** Returns the key under which a failed message waits again. It keeps the parts that make it unique. */
+/**
+ * Returns the key under which a retried message becomes ready at `dateMs`; null for an invalid id.
+ * The key keeps the serial and versionstamp that make it unique.
+ */
 export function readyKeyOf(database: string, { id, dateMs }: ReadyKeyParts): string | null {
   const parts = partsOfId(id);
   if (parts === null) return null;
@@ -39,8 +44,8 @@ interface ReadyKeyParts {
 }
 
 /**
- * Returns the id of a message: the time, serial and revision of its key, as in `mjn3k2xq-4f-1a2`. A key
- * that no client of a queue has written goes by the rest of its name.
+ * Returns the id of a message: the time, serial and revision of its key, as in `mjn3k2xq-4f-1a2`.
+ * For a key in any other format, the id is a slash followed by the rest of the key.
  */
 export function idOfKey(key: string): string {
   const rest = key.split("/").slice(4).join("/");
@@ -50,7 +55,7 @@ export function idOfKey(key: string): string {
   return partsOfId(id)?.map((part) => `'${part}'`).join("/") === rest ? id : `/${rest}`;
 }
 
-/** Returns the key of the failed message with an id; null if the text is no id. */
+/** Returns the key of the failed message with an id; null if the id is malformed. */
 export function failedKeyOf(database: string, id: string): string | null {
   if (id.startsWith("/")) return prefixOfQueue(database, "failed") + id.slice(1);
   const parts = partsOfId(id);

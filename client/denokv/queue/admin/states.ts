@@ -5,27 +5,27 @@ import type { Folder } from "../names.ts";
 import { dueAt, prefixOfQueue, timeMsIn } from "./paths.ts";
 import type { QueueStore } from "./store.ts";
 
-/** The messages of one database's queue. The counts are those of `queueStats`. */
+/** The message counts of one database's queue, as `queueStats` would report them. */
 export interface QueueState {
   readonly database: string;
-  /** The messages that are due and wait for a listener. */
+  /** The number of messages that are due and wait for a listener. */
   readonly ready: number;
-  /** Those that are not due yet, also between two attempts. */
+  /** The number of messages that are not due yet, including those that wait for a retry. */
   readonly delayed: number;
-  /** Those that a listener has taken. */
+  /** The number of messages that a listener has claimed. */
   readonly running: number;
-  /** Those whose last attempt has failed. */
+  /** The number of messages whose last attempt has failed. */
   readonly failed: number;
   /** The time since which the oldest ready message waits, in milliseconds since 1970. */
   readonly readySinceMs: number | null;
-  /** The time at which the oldest failed message was given up. */
+  /** The time at which the oldest failed message failed for good, in milliseconds since 1970. */
   readonly failedSinceMs: number | null;
   /** The revision at which the failed messages were counted. */
   readonly revision: number;
 }
 
 const DATABASES = "deno/";
-/** The databases that are read at a time. */
+/** The number of databases whose queues are read concurrently. */
 const WIDTH = 4;
 
 /**
@@ -47,7 +47,7 @@ export async function listQueues(
   return states.filter((state) => state !== null);
 }
 
-/** Returns the databases whose whole queue has a prefix. */
+/** Returns the databases whose whole queue lies under the prefix `readable`. */
 async function databasesWithin(store: QueueStore, readable: string): Promise<string[]> {
   const named = databaseOf(readable);
   if (named !== null) return prefixOfQueue(named).startsWith(readable) ? [named] : [];
@@ -61,7 +61,10 @@ async function databasesWithin(store: QueueStore, readable: string): Promise<str
   }
 }
 
-/** Returns the state of a database's queue at a time; null if it has no key. */
+/**
+ * Counts the messages of a database's queue, with `dateMs` as the current time; null if the queue
+ * has no keys.
+ */
 export async function queueState(
   store: QueueStore,
   database: string,

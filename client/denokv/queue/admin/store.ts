@@ -11,13 +11,13 @@ export interface TxnJson {
   readonly success: readonly object[];
 }
 
-/** A store. */
+/** The requests to the key-value store that the queue tools need. */
 export interface QueueStore {
-  /** Lists a folder. */
+  /** Lists the keys and folders directly below a prefix. */
   folder(
     fields: Pick<RequestOf<"folder">, "prefix" | "limit" | "startAfter">,
   ): Promise<ResponseOf<"folder">>;
-  /** Reads the first entries of a range. Its `cursor` is null if there are no more. */
+  /** Reads the first entries of a range. The result's `cursor` is null if there are no more. */
   listPage(
     range: Range & { readonly limit: number; readonly reverse?: boolean },
   ): Promise<{ readonly items: readonly KeyValueJson[]; readonly cursor: string | null }>;
