@@ -13,21 +13,24 @@ import { type Call, callOf } from "./wire/operation.ts";
 import type { Requester } from "./request/requester.ts";
 import type { RequestOptions } from "./request_options.ts";
 
-/** Options of {@linkcode Auth.createToken}. */
+/** The roles and lifetime of a new access token, for {@linkcode Auth.createToken}. */
 export interface TokenOptions extends RequestOptions {
-  /** The names of its roles; `root` may do everything. */
+  /** The names of the token's roles. The role `root` may do everything. */
   readonly roles: readonly string[];
-  /** Whole seconds until it expires; it does not if not given. */
+  /** Whole seconds until the token expires. It never expires if not given. */
   readonly ttl?: number | undefined;
 }
 
-/** Options of {@linkcode Auth.bindCertificate}. */
+/** The options of a token that is bound to client certificates instead of a secret. */
 export interface CertificateOptions extends TokenOptions {
-  /** The common name (CN) of the certificates; the name of the token if not given. */
+  /** The common name (CN) that a client certificate must have; the name of the token if not given. */
   readonly commonName?: string | undefined;
 }
 
-/** Tokens, roles and the audit. The client retries a change only while it certainly had no effect. */
+/**
+ * Manages access tokens, roles and auditing. The client retries a change only if it is certain that
+ * the failed attempts had no effect.
+ */
 export interface Auth {
   /**
    * Returns whether authentication and auditing are on, and the client's own token.
@@ -74,7 +77,7 @@ export interface Auth {
   putRole(name: string, role: RoleBody, options?: RequestOptions): Promise<void>;
 
   /**
-   * Deletes a role, and takes it from all tokens.
+   * Deletes a role, and removes it from all tokens that have it.
    *
    * @example
    * ```ts
@@ -96,7 +99,7 @@ export interface Auth {
   tokens(options?: RequestOptions): Promise<readonly TokenJson[]>;
 
   /**
-   * Creates a token. Only this result has its secret.
+   * Creates a token. Its secret is returned only here, and cannot be read again later.
    *
    * @example
    * ```ts
@@ -107,8 +110,8 @@ export interface Auth {
   createToken(name: string, options: TokenOptions): Promise<NewTokenAnswer>;
 
   /**
-   * Creates a token without a secret. A client has it if it sends no other, and the node's CA has signed its
-   * certificate with this common name.
+   * Creates a token without a secret. A client is authenticated as this token if it sends no bearer
+   * token, and presents a certificate with this common name that the node's CA has signed.
    *
    * @example
    * ```ts
@@ -141,7 +144,7 @@ export interface Auth {
   lastChange(key: string, options?: RequestOptions): Promise<LastChangeAnswer>;
 }
 
-/** Creates these methods. */
+/** Implements {@linkcode Auth} by sending its requests through `requester`. */
 export function authCalls(requester: Requester): Auth {
   const change = async (call: Call<unknown>, options: RequestOptions = {}) => {
     await requester.admin(call, options);

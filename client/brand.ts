@@ -2,8 +2,9 @@
 // for pages and another for routes, and `import` beside `require` loads two as well.
 
 /**
- * Makes `instanceof` accept the objects of the same class in any copy. JSON cannot carry the brand, since
- * that is a symbol. A subclass without a brand of its own accepts only its own objects.
+ * Marks a class, so that `instanceof` also accepts instances of the same class from another copy of
+ * this package. The mark is a symbol, so parsed JSON cannot have it. `instanceof` a subclass that
+ * has no mark of its own accepts only real instances of that subclass.
  */
 export function brand(branded: { readonly prototype: object }, name: string): void {
   const mark = Symbol.for(`raftkv.${name}`);

@@ -29,7 +29,7 @@ import type { Storable } from "./txn/value.ts";
 import type { Mirror, MirrorOptions } from "./watch/mirror.ts";
 import type { RequestOptions } from "./request_options.ts";
 
-/** The fields of an operation, with the options of every request. */
+/** The options of a client method: the operation's request fields, plus {@linkcode RequestOptions}. */
 export type OptionsOf<Name extends OperationName> =
   & Omit<RequestOf<Name>, "timeout" | "explain" | "idempotencyKey">
   & RequestOptions;
@@ -37,8 +37,8 @@ export type OptionsOf<Name extends OperationName> =
 /**
  * A {@linkcode Kv} that also browses the store and operates its nodes.
  *
- * A method about one node asks any node that responds. To choose the node, connect with its URL
- * alone and `discover: false`.
+ * A method that reports on one node, such as `metrics`, asks any node that responds. To choose the
+ * node, connect with its URL alone and `discover: false`.
  */
 export interface Client extends Kv {
   /**
@@ -120,7 +120,7 @@ export interface Client extends Kv {
    *   - `count: integer` The number of keys with the prefix, at any depth.
    *   - `sizeBytes: integer` The size of the values.
    *   - `memoryBytes: integer` An estimate of the part of the quota that keys and values take, without their history.
-   * - `items: object[]` The keys among them, in the same order.
+   * - `items: object[]` The keys among the `limit` largest children, in the same order.
    *   - `key: string` The key.
    *   - `createRevision: integer` The revision at which the key was last created.
    *   - `modRevision: integer` The revision of its last change.
@@ -134,7 +134,8 @@ export interface Client extends Kv {
   sizes(options?: OptionsOf<"sizes">): Promise<ResponseOf<"sizes">>;
 
   /**
-   * Lists the keys below a prefix whose name after it, or whose value, contains a string.
+   * Lists the keys below a prefix that contain a string, either in the part of the key after the
+   * prefix or in the value.
    *
    * @example
    * ```ts
@@ -246,7 +247,7 @@ export interface Client extends Kv {
   applyRollback(plan: RollbackPlan, options?: BulkOptions): Promise<RollbackResult>;
 
   /**
-   * Deletes all keys with a prefix, in several transactions if one cannot take them.
+   * Deletes all keys with a prefix, in several transactions if they are too many for one.
    *
    * @example
    * ```ts
@@ -343,8 +344,8 @@ export interface Client extends Kv {
 }
 
 /**
- * The client that `connect` returns. Programs implement {@linkcode Client} in their fakes and wrappers,
- * so new methods join this type. Do not implement it.
+ * The client that `connect` returns. Do not implement this interface: new methods are added here,
+ * so that {@linkcode Client} stays stable for programs that implement it in fakes and wrappers.
  */
 export interface ConnectedClient extends Client {
   /**
@@ -363,8 +364,8 @@ export interface ConnectedClient extends Client {
   mirror<T = Json>(prefix: string, options?: MirrorOptions): Promise<Mirror<T>>;
 
   /**
-   * Keeps a key in the store until the registration or the client is closed. It waits for the first
-   * write, even through outages, and while somebody else has the key.
+   * Keeps a key in the store until the registration or the client is closed. The call waits for the
+   * first write, even through outages, and also while the key exists because somebody else created it.
    *
    * @throws {KvError} `timeout` if the key was not written within `timeoutMs`
    *
@@ -391,7 +392,7 @@ export interface ConnectedClient extends Client {
   namespace(name: string): Namespace;
 
   /**
-   * Returns the requests a second, connections and watches of each client of one node.
+   * Returns the requests per second, connections and watches of each client of one node.
    *
    * @example
    * ```ts
@@ -403,8 +404,9 @@ export interface ConnectedClient extends Client {
 }
 
 /**
- * The methods that a program uses, for one namespace. A range without bounds ends at its borders. The
- * plain client has this type too. Do not implement it, since new methods may join it.
+ * The key-value methods of a client, restricted to one namespace. A range without bounds covers
+ * only that namespace. The plain client is assignable to this type too. Do not implement it, since
+ * new methods may be added.
  */
 export type Namespace = Pick<
   ConnectedClient,
@@ -442,7 +444,7 @@ export type PlainMethods =
   >
   & ClusterMethods;
 
-/** Creates the methods that need nothing but requests. */
+/** Creates the client methods that only send requests, and need no leases, watches or other state. */
 export function plainMethods(requester: Requester): PlainMethods {
   /** Creates a method that reads, and takes the operation's fields among its options. */
   const read =

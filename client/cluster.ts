@@ -11,7 +11,7 @@ import type {
 import type { ReadOptions } from "./options.ts";
 import type { RequestOptions } from "./request_options.ts";
 
-/** The methods of a `Kv` about its cluster. */
+/** The methods of a `Kv` that inspect and administer its cluster. */
 export interface ClusterMethods {
   /**
    * Returns the state of all nodes, as one of them sees it. With `compare`, the members first compare
@@ -50,8 +50,9 @@ export interface ClusterMethods {
   members(options?: ReadOptions): Promise<MembersAnswer>;
 
   /**
-   * Changes the members in one step; resolves when the change is committed. The client retries it
-   * only while it certainly had no effect: after an `unknown` outcome, read the members.
+   * Changes the members in one step; resolves when the change is committed. The client retries only
+   * if it is certain that the failed attempts had no effect. After an `unknown` outcome, read the
+   * members to see whether the change was made.
    *
    * @example
    * ```ts

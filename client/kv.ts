@@ -31,7 +31,7 @@ import type { WatchEvent, WatchOptions } from "./watch/watch_event.ts";
 import type { Auth } from "./auth.ts";
 import type { ClusterMethods } from "./cluster.ts";
 
-/** An entry that was read, with the revision of the store. */
+/** The result of {@linkcode Kv.get}: the entry, and the store's revision at the time of the read. */
 export interface Found<T = Json> extends Omit<GetAnswer, "value">, StoredEntry<T> {
 }
 
@@ -43,21 +43,21 @@ export interface ListPage extends ListAnswer {
 
 /** The elected leader of an election. */
 export interface Elected<T = Json> {
-  /** The value that it published with {@linkcode Kv.elect}. */
+  /** The value that the leader published with {@linkcode Kv.elect}. */
   readonly value: T;
-  /** Its fencing token. */
+  /** The leader's fencing token, which is greater than that of every earlier leader. */
   readonly token: number;
 }
 
 /** The remaining time of a lease, and its keys. */
 export interface LeaseTime extends Omit<ResponseOf<"leaseTimeToLive">, "revision"> {
-  /** The lease's id. */
+  /** The id of the lease, as accepted by {@linkcode Kv.adoptLease}. */
   readonly lease: string;
-  /** Seconds until it expires. */
+  /** Seconds until the lease expires, unless it is renewed. */
   readonly ttl: number;
-  /** Seconds that it lives after each renewal. */
+  /** The lease's full time to live in seconds, which each renewal restores. */
   readonly grantedTtl: number;
-  /** The keys that are attached to it. */
+  /** The keys that are attached to the lease, and are deleted when it ends. */
   readonly keys: readonly string[];
 }
 
@@ -89,7 +89,9 @@ export interface Compacted extends ResponseOf<"compact"> {
  * once.
  */
 export interface Kv extends ClusterMethods, AsyncDisposable {
-  /** The known base URLs: the given ones, and those of other members. */
+  /**
+   * The base URLs that the client knows: those passed to `connect`, and those of discovered members.
+   */
   readonly endpoints: readonly string[];
 
   /**
@@ -149,8 +151,8 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
 
   /**
    * Replaces a value with the result of `change`. If another client changes the key meanwhile, it
-   * reads and calls `change` again, until it succeeds or its time is over. `change` gets null if
-   * the key does not exist. Parts of the value that it does not change keep their bytes and digits:
+   * reads and calls `change` again, until it succeeds or times out. `change` gets null if the key
+   * does not exist. Unchanged parts of the value keep their exact bytes and digits, as described at
    * {@linkcode WriteCondition.ifUnchanged}. The key keeps its expiry, unless the options have a
    * `ttl` or a `lease`. This client's updates of one key run one at a time.
    *
@@ -168,7 +170,7 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
 
   /**
    * Iterates over entries in the order of their keys' bytes. It reads them in pages, all at the
-   * revision of the first one.
+   * revision of the first page.
    *
    * @example
    * ```ts
@@ -217,9 +219,9 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * outages and misses no event. If the next events were compacted, or the store was restored from
    * a backup, it yields the current entries as a `reset` event instead.
    *
-   * It yields every write that this client makes after the call, and the writes of other clients
-   * from the moment at which a node has accepted the watch; with `bookmarks`, the first event says
-   * so.
+   * It yields every write that this client makes after the call. It yields the writes of other
+   * clients from the time at which a node has accepted the watch. With `bookmarks`, the first event
+   * marks that point.
    *
    * @example
    * ```ts
@@ -353,8 +355,9 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * Closes the client. Current and later requests reject with an `AbortError`; loops over watches
    * end without an error.
    *
-   * It aborts the `signal` of each lock and leadership, and then releases it. One is left to expire
-   * if a write that was sent under it has an unknown outcome. Other leases are left to expire.
+   * It aborts the `signal` of each held lock and leadership, and then releases them. A lock or
+   * leadership is instead left to expire if a write that was sent while it was held has an unknown
+   * outcome. Other leases are left to expire.
    *
    * @example
    * ```ts

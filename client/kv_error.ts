@@ -10,15 +10,15 @@ import { brand } from "./brand.ts";
  */
 export type KvErrorCode = FailureCode | "unrecognized" | "different_clusters";
 
-/** The fields of a {@linkcode KvError} beside its message. */
+/** The fields of a {@linkcode KvError} other than its message. */
 export interface KvErrorDetail {
   /** The stable name of the failure. */
   readonly code: KvErrorCode;
   /** Whether the same request, sent again later, may succeed. */
   readonly retryable: boolean;
   /**
-   * The outcome of the write. `not_applied`: it certainly had no effect, and will have none; also for
-   * reads. `unknown`: it may have been applied, or may still be.
+   * Whether the failed request took effect. `not_applied`: it certainly had no effect, and will have
+   * none; this is also used for reads. `unknown`: the write may have been applied, or may still be.
    */
   readonly outcome: Outcome;
 }
@@ -45,7 +45,7 @@ export class KvError extends Error implements KvErrorDetail {
   readonly code: KvErrorCode;
   /** Whether the same request, sent again later, may succeed. */
   readonly retryable: boolean;
-  /** The outcome of the write. */
+  /** Whether the write took effect: `not_applied` if certainly not, and `unknown` if it may have. */
   readonly outcome: Outcome;
 
   static {
@@ -65,12 +65,17 @@ export class KvError extends Error implements KvErrorDetail {
   }
 }
 
-/** Whether a value is an error of any realm. Under Jest, those of the runtime fail `instanceof`. */
+/**
+ * Whether a value looks like an `Error`. This avoids `instanceof`, which fails for errors of
+ * another JavaScript realm, such as the runtime's own errors under Jest.
+ */
 export function isError(value: unknown): value is Error {
   return typeof (value as Partial<Error> | null | undefined)?.message === "string";
 }
 
-/** Adds to a new error the failure that has led to it, if there is one. */
+/**
+ * Sets `cause` on a new error and appends the cause's message, if `cause` is an error. Returns `error`.
+ */
 export function withCause<T extends Error>(error: T, cause: unknown): T {
   if (!isError(cause)) return error;
   const message = `${error.message} (${cause.message})`;
@@ -90,9 +95,9 @@ export async function orNull<T>(code: KvErrorCode, found: Promise<T>): Promise<T
 }
 
 /**
- * Looks at a key before it is sent.
+ * Validates a key before it is sent.
  *
- * @throws {KvError} `invalid_key` for one that no request can carry
+ * @throws {KvError} `invalid_key` if the key is empty or has an unpaired surrogate
  */
 export function checkKey(key: string): void {
   if (key === "") throw invalidKey("Invalid key: It is empty");

@@ -17,7 +17,7 @@ import { sendingOnce } from "./runtime/choice.ts";
 export { KvError };
 export { RawValue } from "./wire/raw_json.ts";
 
-/** The options of a {@linkcode NodeConnection}. */
+/** The access token and the request timeout of a {@linkcode NodeConnection}. */
 export interface NodeConnectionOptions {
   /** The bearer token of all requests. */
   readonly token?: string | undefined;
@@ -25,13 +25,13 @@ export interface NodeConnectionOptions {
   readonly timeoutMs: number;
 }
 
-/** A value as the node stores it, and its history. */
+/** The raw bytes of a key's value as the node stores them, with the key's metadata. */
 export interface StoredBytes {
   /** The bytes of the value. */
   readonly bytes: Uint8Array;
-  /** The way in which it was written. */
+  /** The format in which the value was written. */
   readonly encoding: "text" | "json" | "bytes";
-  /** The revision of its last change. */
+  /** The revision of the key's last change. */
   readonly modRevision: number;
   /** The number of writes since the key was created. */
   readonly version: number;
@@ -42,7 +42,10 @@ export interface StoredBytes {
 const fetchAny: Fetch = (url, init) => fetch(url, init);
 const fetchOnce = sendingOnce(fetchAny);
 
-/** Sends requests to one node. They reject with a {@linkcode KvError}. */
+/**
+ * Sends single requests to one node, without retries. A failed request rejects with a
+ * {@linkcode KvError}.
+ */
 export class NodeConnection {
   readonly #endpoint: string;
   readonly #options: NodeConnectionOptions;
@@ -64,7 +67,10 @@ export class NodeConnection {
     return call.check(body) ? { body, headers: response.headers } : noResponse();
   }
 
-  /** Reads the stored bytes of a key. The node does not send those of `known` again. */
+  /**
+   * Reads the stored bytes of a key. If the key has not changed since the earlier result `known`,
+   * the node does not send the bytes again, and this returns `known`.
+   */
   async getBytes(fields: RequestOf<"get">, known?: StoredBytes | null): Promise<StoredBytes> {
     const operation = { op: "get", fields } as const;
     const response = await this.#fetch(operation, {

@@ -31,9 +31,11 @@ export interface ConnectOptions<Token extends TokenSource = string> {
    * case one is down at the start.
    */
   readonly endpoints: readonly string[];
-  /** The token, for a cluster that requires one, or a function that returns the present one. */
+  /** The access token, if the cluster requires one, or a function that returns the current token. */
   readonly token?: Token | undefined;
-  /** Certificates for `https` endpoints, in Deno and Node; the runtime's if not given. */
+  /**
+   * Certificates for `https` endpoints, in Deno and Node. The runtime's defaults apply if not given.
+   */
   readonly tls?: TlsOptions;
   /** Milliseconds for a request with all its retries; 10,000 if not given. */
   readonly timeoutMs?: number;
@@ -48,23 +50,24 @@ export interface ConnectOptions<Token extends TokenSource = string> {
    */
   readonly fetch?: Fetch;
   /**
-   * Sends the writes over HTTP, each at most once. Without it, the client assumes that a custom `fetch`
-   * sends a request again when a connection breaks, as those of Deno and browsers do, and so reports
-   * more outcomes as `unknown`. Node's `fetch` sends once, and Deno's does if the body is a `Blob`.
+   * A `fetch` that never resends a request, which the client uses for writes over HTTP. Without it,
+   * the client assumes that a custom `fetch` sends a request again when a connection breaks, as
+   * those of Deno and browsers do, and so reports more outcomes as `unknown`. Node's `fetch` sends
+   * once, and Deno's does if the body is a `Blob`.
    */
   readonly fetchOnce?: Fetch;
   /**
    * Opens the WebSockets that carry all requests, one for each node; false to use HTTP only. If not
-   * given, the client has its own in Deno and Node, and elsewhere uses the runtime's. It falls back to
-   * HTTP if no socket can be opened.
+   * given, the client uses its own WebSocket implementation in Deno and Node, and the runtime's
+   * elsewhere. It falls back to HTTP if no socket can be opened.
    */
   readonly webSocket?: OpenSocket | false;
   /**
-   * Called with the reason why a call has waited for three seconds, such as a refused connection, or why
-   * a mirror, a registration or the renewal of a lease tries again. A cause is told once, and again only
-   * after a minute without it. The client ignores what the callback throws. If it is not given, the client
-   * uses `console.warn`, and only for mirrors and registrations: if one has not started within `timeoutMs`,
-   * or cannot get past a failure by waiting.
+   * Called with the reason why a call has waited for three seconds, such as a refused connection, or
+   * why a mirror, a registration or the renewal of a lease is retrying. Each cause is reported once,
+   * and again only after it has been absent for a minute. The client ignores what the callback throws.
+   * If it is not given, the client uses `console.warn`, and only for a mirror or registration that has
+   * not started within `timeoutMs`, or that has a failure which waiting will not fix.
    */
   readonly onError?: (error: Error) => void;
   /** Called once when the client is closed and its last request has ended. */
@@ -78,7 +81,7 @@ export interface ConnectOptions<Token extends TokenSource = string> {
   readonly timers?: Timers;
 }
 
-/** Options of a read. */
+/** The consistency of a read, and the revision to read at. */
 export interface ReadOptions extends RequestOptions {
   /**
    * `linearizable` (if not given) sees every write that was acknowledged before it began. `stale`
@@ -107,23 +110,23 @@ export interface WriteCondition {
   readonly ifRevision?: number | null;
 }
 
-/** Options of {@linkcode Kv.put}. */
+/** The options of {@linkcode Kv.put}: the key's lifetime, a condition, and the request's limits. */
 export interface PutOptions extends RequestOptions, Lifetime, WriteCondition {}
 
-/** Options of {@linkcode Kv.delete}. */
+/** The options of {@linkcode Kv.delete}: a condition, and the request's limits. */
 export interface RemoveOptions extends RequestOptions, WriteCondition {}
 
 /** The greatest number of entries in a page. */
 export const PAGE_SIZE_MAX = 1_000;
 
-/** Options of {@linkcode Kv.list}. */
+/** The keys that {@linkcode Kv.list} reads, their order, and the size of its pages. */
 export interface ListOptions extends ReadOptions, Selection {
   /** The greatest number of entries; no limit if not given. */
   readonly maxItems?: number;
   /**
-   * The number of entries in a request, from 1 to 1,000; the server's choice if not given. `list`
-   * then enlarges its pages on a fast link, and asks again for a small one if a large one times out.
-   * Choose a size if the link may turn very slow during a list.
+   * The number of entries per request, from 1 to 1,000. If not given, `list` starts with the
+   * server's default, enlarges its pages on a fast link, and retries with a small page if a large
+   * one times out. Choose a size if the link may turn very slow during a list.
    */
   readonly pageSize?: number;
   /**
@@ -132,31 +135,33 @@ export interface ListOptions extends ReadOptions, Selection {
    * @deprecated Use `pageSize`, or `maxItems` to limit the number of entries.
    */
   readonly limit?: number;
-  /** Whether to start at the end. */
+  /** Whether to list in descending order of the keys. */
   readonly reverse?: boolean;
 }
 
-/** Options of {@linkcode Kv.listPage}. */
+/** The keys that {@linkcode Kv.listPage} reads, and which page of them. */
 export interface ListPageOptions extends Omit<ListOptions, "maxItems" | "limit"> {
   /** The greatest number of entries in the page, from 1 to 1,000; the same as `pageSize`. */
   readonly limit?: number;
-  /** The `cursor` of the last page, to read the next one. */
+  /** The `cursor` of the previous page, to read the page after it. */
   readonly cursor?: string;
 }
 
-/** Options of {@linkcode Kv.elect}. */
+/** The options of {@linkcode Kv.elect}: those of a lock, and the value that the leader publishes. */
 export interface ElectOptions<T = Json> extends ClaimOptions {
   /** The value that the leader publishes, for example its address; null if not given. */
   readonly value?: Storable<T>;
 }
 
-/** Options of {@linkcode Kv.lease}. */
+/**
+ * The options of {@linkcode Kv.lease}: the time to live, and the limits of the request that grants it.
+ */
 export interface LeaseOptions extends RequestOptions {
   /** Whole seconds that the lease lives after each renewal. */
   readonly ttl: number;
 }
 
-/** Returns the fields of a condition in a request. */
+/** Converts a write condition into the request's `ifMatch` or `ifNoneMatch` field. */
 export function conditionFields(condition: WriteCondition): OperationFields {
   const revision = requiredRevision(condition);
   if (revision === undefined) return {};
@@ -174,7 +179,7 @@ function requiredRevision(condition: WriteCondition): number | null | undefined 
   throw new TypeError("Cannot write: Use either ifUnchanged or ifRevision, not both");
 }
 
-/** Returns the fields of a read in a request. */
+/** Picks the request fields `consistency` and `revision` out of a read's options. */
 export function readFields({ consistency, revision }: ReadOptions): OperationFields {
   return { consistency, revision };
 }

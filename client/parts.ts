@@ -14,22 +14,22 @@ import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import { transportOf } from "./runtime/transport.ts";
 import { systemTimers, type Timers } from "./time/timers.ts";
 
-/** The parts of one client. */
+/** The components that every kind of client needs to reach a cluster, from {@linkcode createParts}. */
 export interface ClientParts {
   readonly context: RequesterContext & ReturnType<typeof reporterOf>;
   readonly connections: Connections;
   readonly requester: Requester;
-  /** Its `fetch`, with its token and certificates. */
+  /** The client's `fetch`, which applies its token and certificates. */
   readonly fetch: Fetch;
   readonly hasSockets: boolean;
-  /** Closes the connections. The client has aborted `closed`. */
+  /** Closes the client's connections. Abort the `closed` signal before calling this. */
   readonly release: () => Promise<void>;
 }
 
 /**
  * Creates the parts of a client. They connect at the first request.
  *
- * @param options `direct`, `inOrder` and `alarms` are not published: only an embedded node gives them.
+ * @param options `direct`, `inOrder` and `alarms` are internal: only an embedded node passes them.
  * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
  */
 export function createParts(
@@ -53,7 +53,8 @@ export function createParts(
     timers,
     random,
     needsFetch,
-    // A client that hedges this early cannot wait until a dropped socket turns suspect.
+    // A client with `attemptStepMs` hedges early. It cannot wait until a silently dropped socket is
+    // marked as suspect, so it dials again after the same delay.
     redialAfterMs: own.attemptStepMs,
     store: () => endpoints.stores.current,
     mayBeProxy: (endpoint) => endpoints.proxyUrls.includes(endpoint),

@@ -1,6 +1,6 @@
 // The options of every request.
 
-/** The time limit of a client's requests, unless its options have another. */
+/** The default timeout of a request in milliseconds, if neither the client nor the call sets one. */
 export const TIMEOUT_MS_DEFAULT: number = 10_000;
 
 /** The time limit of a request, and a signal that aborts it. */
@@ -8,17 +8,20 @@ export interface RequestOptions {
   /** Ends the request; it rejects with the signal's reason. A write may still be applied then. */
   readonly signal?: AbortSignal;
   /**
-   * Milliseconds for the request with all its retries; the client's own if not given. `Infinity`
-   * continues through an outage of any length, until the signal ends it.
+   * Milliseconds for the request with all its retries; the client's `timeoutMs` if not given. With
+   * `Infinity`, it keeps retrying through an outage of any length, until the signal is aborted.
    */
   readonly timeoutMs?: number;
   /** Names the request in the logs of the nodes and in the audit: up to 128 visible ASCII characters. */
   readonly requestId?: string;
 }
 
-/** The options of a request that names a lease of this client. */
+/** The internal options of a request that refers to one of this client's leases. */
 export interface LeaseRequestOptions extends RequestOptions {
-  /** Ends the request like `signal`: in the next store, the id may be that of another client's lease. */
+  /**
+   * Aborts the request like `signal`, when an empty store has replaced the one that granted the
+   * lease. In the new store, the same lease id may belong to another client.
+   */
   readonly storeLost?: AbortSignal | undefined;
   /** The lease's time to live in milliseconds, if the request is part of a renewal. */
   readonly renewsTtlMs?: number;

@@ -12,16 +12,15 @@ import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import type { StoredEntry } from "./txn/txn_operation.ts";
 import type { Storable } from "./txn/value.ts";
 
-/** The options of an {@linkcode Updater}. */
 export interface UpdaterContext {
   readonly store: Pick<Kv, "get" | "put">;
   /** The prefix that `store` adds to each key, if it is a namespace. */
   readonly prefix?: string;
   readonly timers: Timers;
   readonly random: () => number;
-  /** Returns the reason why requests are being retried. */
+  /** Returns the reason why the client's requests are being retried, for the message of a timeout. */
   readonly obstacle: () => Error | undefined;
-  /** The time limit of updates without their own, in milliseconds. */
+  /** The timeout of an update whose options have none, in milliseconds. */
   readonly timeoutMs: number;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
@@ -29,23 +28,38 @@ export interface UpdaterContext {
 
 type Change<T> = (found: StoredEntry | null) => Storable<T> | Promise<Storable<T>>;
 
-/** The time for which an update keeps others from its key. Its callback may be waiting for one. */
+/**
+ * The longest time for which an update blocks this client's other updates of the same key. The
+ * limit avoids a deadlock if its callback waits for such an update.
+ */
 const HOLD_MS_MAX = 1_000;
-/** Pauses stop doubling after so many conflicts, so that a client that has lost often is not starved. */
+/**
+ * The backoff stops doubling after this many conflicts, so that a client that often loses is not
+ * starved.
+ */
 const CONFLICTS_COUNTED_MAX = 4;
 /**
- * The clients that contend for a key queue up at the store, so the slowest try of an update shows
- * how many they are. Their pauses spread over this multiple of its duration, so that most retries
- * meet no conflict.
+ * The pause before retrying an update is random, up to this multiple of the update's slowest try.
+ * Clients that contend for a key queue up at the store, so that duration shows how many they are.
+ * Spreading their retries this widely lets most of them succeed without a conflict.
  */
 const CROWD_SPREAD = 6;
-/** The greatest share of the remaining time for one pause. With less, a crowd overloads the store in the end. */
+/**
+ * The greatest share of an update's remaining time that one pause for contention may take. With a
+ * smaller share, many contending clients would eventually overload the store.
+ */
 const PAUSE_SHARE_MAX = 0.6;
 
-/** The updates of one client. Those of one key run one at a time, since only one could succeed. */
+/**
+ * Runs the read-modify-write loops of {@linkcode Kv.update} for one client. Updates of the same key
+ * run one at a time, since only one of several concurrent ones could succeed.
+ */
 export class Updater {
   readonly #context: UpdaterContext;
-  /** The limiter of each key that is being updated, by the full key. */
+  /**
+   * For each key that is being updated, the limiter that serializes its updates. Keys include the
+   * prefix.
+   */
   readonly #limiters: Map<string, Limiter>;
 
   constructor(context: UpdaterContext, limiters = new Map<string, Limiter>()) {
@@ -53,7 +67,7 @@ export class Updater {
     this.#limiters = limiters;
   }
 
-  /** Returns the updater of a namespace, which shares the limiters of this one. */
+  /** Returns an updater for a namespace. It shares this updater's per-key limiters. */
   within(store: UpdaterContext["store"], prefix: string): Updater {
     return new Updater({ ...this.#context, store, prefix }, this.#limiters);
   }

@@ -14,28 +14,36 @@ import { asOneChange, type BulkOptions, forEachConcurrently, type Send } from ".
 
 /** The result of a rollback. */
 export interface RollbackResult {
-  /** The number of keys that it wrote or deleted. */
+  /** The number of keys that the rollback wrote or deleted. */
   readonly restored: number;
-  /** The keys that it left as they are, including those of the plan. */
+  /** The keys that the rollback left unchanged, including those that the plan already skipped. */
   readonly skipped: readonly SkippedKey[];
-  /** The revision of its last write; that of the plan if it wrote nothing. */
+  /** The revision of the rollback's last write, or the plan's revision if nothing was written. */
   readonly revision: number;
 }
 
-/** The part of a change that decides its size. */
+/** The fields of a rollback change from which its size in a transaction is estimated. */
 export type Write = Pick<RollbackChange, "key" | "past">;
 
-/** The limits of a transaction. Its size is in characters, each of which is at most six bytes in JSON. */
+/**
+ * The limits of one transaction of a rollback. Sizes are in characters, each of which takes at most
+ * six bytes in JSON.
+ */
 export const ROLLBACK_BATCH: BatchLimits<Write> = {
   itemsMax: 128,
   sizeMax: 200_000,
   sizeOf: ({ key, past }) => 2 * key.length + (past?.raw.json.length ?? 0),
 };
 
-/** The transactions in flight: enough to hide round trips, few enough to leave room for others. */
+/**
+ * The number of transactions in flight: enough to hide round trips, but not crowd out other clients.
+ */
 const WIDTH = 4;
 
-/** Writes the changes of a plan as new revisions. After a failure, some of them may be written. */
+/**
+ * Writes the changes of a plan as new revisions. If it fails, some of the changes may have been
+ * written.
+ */
 export function applyRollback(
   send: Send,
   plan: RollbackPlan,
@@ -52,9 +60,12 @@ async function writeBatches(
   const skipped = [...plan.skipped];
   let restored = 0;
   let revision = plan.revision;
-  // A client may pause after each denial, to look for a new token.
+  // Remembers the leases that were denied, because the client may pause after each denial to look
+  // for a new token.
   const forbiddenLeases = new Set<unknown>();
-  /** Writes a batch. If one of its keys stands in the way, halves it until that key is alone. */
+  /**
+   * Writes a batch. If one key makes the transaction fail, splits the batch until that key is found.
+   */
   const work = async (batch: readonly RollbackChange[]): Promise<void> => {
     const leases = batch.map(({ past }) => past?.lease);
     const isForbidden = leases.some((lease) => forbiddenLeases.has(lease));
@@ -75,7 +86,7 @@ async function writeBatches(
   return { restored, skipped, revision };
 }
 
-/** Writes all changes or none. Returns their revision, or the reason for none. */
+/** Writes a batch in one transaction. Returns its revision, or the reason why nothing was written. */
 async function applyBatch(
   send: Send,
   batch: readonly RollbackChange[],

@@ -1,6 +1,6 @@
 // Divides writes into batches that each fit one request.
 
-/** The limits of a batch. */
+/** The limits on the number and total size of the items in one batch. */
 export interface BatchLimits<T> {
   readonly itemsMax: number;
   /** The largest sum of the items' sizes. An item that is larger gets a batch of its own. */
@@ -9,10 +9,10 @@ export interface BatchLimits<T> {
   readonly sizeOf: (item: T) => number;
 }
 
-/** The items of one request. */
+/** Collects as many items as fit into one request. */
 export class Batch<T> {
   readonly items: T[] = [];
-  /** The sum of their sizes. */
+  /** The total size of the items in the batch. */
   size = 0;
   readonly #limits: BatchLimits<T>;
 
@@ -44,7 +44,7 @@ export function* batchesOf<T>(items: Iterable<T>, limits: BatchLimits<T>): Gener
   if (batch.items.length > 0) yield batch.items;
 }
 
-/** Yields the items of a stream as {@linkcode batchesOf} does. */
+/** Like {@linkcode batchesOf}, but also accepts an async iterable. */
 export async function* batchesOfStream<T>(
   items: AsyncIterable<T> | Iterable<T>,
   limits: BatchLimits<T>,

@@ -11,15 +11,15 @@ export interface PrefixDeleted {
   readonly deleted: number;
   /** The number of transactions. The deletion was atomic only if it is 1. */
   readonly batches: number;
-  /** The revision of the first transaction: the one before it has all the keys. */
+  /** The revision of the first transaction. The revision before it still has all the deleted keys. */
   readonly firstRevision: number;
   /** The revision of the last transaction. */
   readonly revision: number;
 }
 
 /**
- * Deletes all keys with a prefix: in one transaction if that can take them, else in several, in order
- * of the keys. No key has the prefix at the last revision.
+ * Deletes all keys with a prefix. It uses one transaction if they fit, and otherwise several, in
+ * the order of the keys. At the returned `revision`, no key has the prefix.
  *
  * @throws {TypeError} if the prefix is empty
  */
@@ -47,7 +47,7 @@ async function deleteInBatches(
     const deleting = send("deleteRange", end === null ? all : { start: prefix, end });
     const done = limit === 1 ? await deleting : await orNull("range_too_large", deleting);
     if (done === null) {
-      // The keys are too long for so many.
+      // The range is too large because its keys are long, so try fewer of them.
       if (!isFirst) limit = Math.ceil(limit / 2);
       continue;
     }
@@ -59,14 +59,18 @@ async function deleteInBatches(
   }
 }
 
-/** Returns a bound after about the first `limit` keys; null if they are all, or none separates them. */
+/**
+ * Returns an exclusive range end that covers about the first `limit` keys of a prefix. Returns null
+ * if the prefix has no more keys than that, or if no valid bound lies between them.
+ */
 async function boundAfter(
   send: Send,
   { prefix, limit }: { readonly prefix: string; readonly limit: number },
 ): Promise<string | null> {
   const page = await send("range", { prefix, limit, keysOnly: true }) as TypeOf<"KeyPage">;
   if (page.cursor === null) return null;
-  // Keys of Deno KV and of etcd can be longer than a bound, and the latter need not be UTF-8.
+  // Keys written through Deno KV or etcd's API can be longer than a bound may be. Keys of etcd's
+  // API also need not be UTF-8.
   const [key = ""] = page.items.at(-1)!.key.split(/\p{Surrogate}/u, 1);
   const bound = key.slice(0, new TextEncoder().encodeInto(key, new Uint8Array(KEY_BYTES_MAX)).read);
   return page.items[0]!.key.startsWith(bound) ? null : bound;

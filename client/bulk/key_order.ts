@@ -25,7 +25,7 @@ export async function* mergeByKey<T extends { readonly key: string }>(
   }
 }
 
-/** Returns a key with one character for each byte. */
+/** Converts a key into a string with one character per byte, so that `<` compares it bytewise. */
 function bytesOf(key: string): string {
   return key.replace(
     /\P{ASCII}/gu,

@@ -1,6 +1,6 @@
 /**
- * Changes of more keys than one transaction takes: rollbacks, and the deletion of a prefix. A `Client`
- * has them as methods. These functions need only a way to send single requests.
+ * Changes of more keys than fit into one transaction: rollbacks, and the deletion of a prefix. A
+ * `Client` has them as methods. These functions need only a way to send single requests.
  *
  * @module
  */

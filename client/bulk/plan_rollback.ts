@@ -13,13 +13,15 @@ import {
   type Send,
 } from "./send.ts";
 
-/** A key as it was. */
+/** The earlier state of a key, to which a rollback restores it. */
 export interface PastEntry {
-  /** The key. */
+  /** The full key, including the prefix. */
   readonly key: string;
-  /** Its exact value. */
+  /** The value that the key had, exactly as it was stored. */
   readonly raw: RawValue;
-  /** Its lease, if it had one; null for a lease of another cluster, which counts as ended. */
+  /**
+   * The key's lease, if it had one. Null stands for a lease of another cluster, which counts as ended.
+   */
   readonly lease?: string | null | undefined;
 }
 
@@ -27,7 +29,10 @@ export interface PastEntry {
 export interface RollbackOptions extends BulkOptions {
   /** The prefix of the keys; empty for all. */
   readonly prefix: string;
-  /** A revision, or all entries that the prefix should have, in the order of their keys' bytes. */
+  /**
+   * The target state: a revision, or all entries that the prefix should have, in the order of their
+   * keys' bytes.
+   */
   readonly to: number | Iterable<PastEntry>;
   /**
    * The last revision to undo; the current one if not given. Keys that changed after it are skipped.
@@ -43,13 +48,16 @@ export interface RollbackOptions extends BulkOptions {
 
 /** The write that rolls one key back. */
 export interface RollbackChange {
-  /** The key. */
+  /** The key to write or delete. */
   readonly key: string;
   /** The effect on the key as it is now. */
   readonly kind: "create" | "update" | "delete";
   /** The entry to write; null to delete the key. */
   readonly past: PastEntry | null;
-  /** The revision of the key's last change, which must still hold; 0 if it does not exist. */
+  /**
+   * The key's current `modRevision`, or 0 if it does not exist. The write requires that it is
+   * unchanged.
+   */
   readonly modRevision: number;
 }
 
@@ -64,7 +72,7 @@ export type SkipReason =
   | "too_large"
   | "not_text";
 
-/** The meaning of each reason, for people. */
+/** A human-readable explanation of each {@linkcode SkipReason}. */
 export const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
   changed: "it changed meanwhile",
   lock: "it belongs to a lock or an election",
@@ -78,15 +86,18 @@ export const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
 
 /** A key that a rollback does not restore. */
 export interface SkippedKey {
-  /** The key. */
+  /** The key that is left unchanged. */
   readonly key: string;
-  /** The reason. */
+  /** Why the key is skipped. {@linkcode SKIP_REASONS} explains each reason. */
   readonly reason: SkipReason;
 }
 
-/** The writes of a rollback. It holds the values to restore, so a compaction does not affect it. */
+/**
+ * The writes that a rollback will make. The plan contains the values to restore, so it stays valid
+ * after a compaction.
+ */
 export interface RollbackPlan {
-  /** The revision from which the writes start. A rollback to it undoes this one. */
+  /** The store's revision when the plan was made. Rolling back to this revision undoes the rollback. */
   readonly revision: number;
   /** The last revision that the writes undo. */
   readonly until: number;
@@ -96,7 +107,9 @@ export interface RollbackPlan {
   readonly skipped: readonly SkippedKey[];
 }
 
-/** Compares a prefix with an earlier state. It changes nothing. */
+/**
+ * Compares a prefix with an earlier state, and returns the writes that restore it. It changes nothing.
+ */
 export async function planRollback(send: Send, options: RollbackOptions): Promise<RollbackPlan> {
   const { prefix, to, includeLeased, signal, onProgress } = options;
   const { revision } = await send("range", { prefix, countOnly: true });
@@ -127,10 +140,15 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
   return { revision, until, changes: possible, skipped };
 }
 
-/** An entry of the store, or one that the caller has given. */
+/**
+ * An entry that was read from the store, or that the caller passed in `to`, without a `modRevision`.
+ */
 type ListedEntry = PastEntry & { readonly modRevision?: number };
 
-/** Returns the reason why a key is somebody else's. `undone` is its entry at the last revision to undo. */
+/**
+ * Returns why a rollback must skip a key that somebody else is using: it belongs to a lock, changed
+ * after `until`, or has a lease. Returns null otherwise. `undone` is the key's entry at `until`.
+ */
 function claimOn(
   key: string,
   { past, present, undone, includeLeased }:
@@ -165,7 +183,10 @@ function isSame(a: PastEntry | null, b: PastEntry | null): boolean {
     a?.lease === b?.lease;
 }
 
-/** Returns the reason why a node would refuse the write. etcd's API and Deno KV store more than it takes. */
+/**
+ * Returns why the native API would refuse to write a change, or null. That can happen because
+ * etcd's API and Deno KV accept keys and values that the native API does not.
+ */
 function obstacleOf({ key, past }: RollbackChange): SkipReason | null {
   if (!key.isWellFormed()) return "not_text";
   const exceeds = (text: string, bytesMax: number) =>
@@ -177,7 +198,7 @@ function obstacleOf({ key, past }: RollbackChange): SkipReason | null {
 }
 
 const VALUE_BYTES_MAX = 1_048_576;
-/** The largest request, without room for the key twice with escapes. */
+/** The limit on a value's JSON: the largest request body, minus space for the escaped key twice. */
 const VALUE_JSON_BYTES_MAX = 1_572_864 - 13 * KEY_BYTES_MAX;
 
 async function unusableLeases(
@@ -195,7 +216,7 @@ async function unusableLeases(
   return unusable;
 }
 
-/** Returns the reason for a refusal that the lease of one key can cause. Throws any other error. */
+/** Converts an error that one key's lease caused into a skip reason. Rethrows any other error. */
 export function skipReasonOf(error: unknown): SkipReason {
   if (!(error instanceof KvError)) throw error;
   const { code, message, outcome } = error;

@@ -1,9 +1,9 @@
-// The part of a client that changes of many keys need.
+// The interface through which the bulk operations send their requests, and helpers that they share.
 
 import type { RequestOf, ResponseOf } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
 
-/** The operations that changes of many keys send. */
+/** The operations that a rollback or the deletion of a prefix sends. */
 export type BulkOperation = "range" | "txn" | "deleteRange" | "leaseTimeToLive";
 
 /** Sends an operation, and resolves to its response. Rejects with a `KvError`. */
@@ -12,21 +12,24 @@ export type Send = <Name extends BulkOperation>(
   fields: RequestOf<Name>,
 ) => Promise<ResponseOf<Name>>;
 
-/** The options of work that takes many requests. */
+/** The abort signal and progress callback of an operation that takes many requests. */
 export interface BulkOptions {
   /** Ends the work between two requests. It then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Called after each request with the number of keys so far. */
+  /** Called after each request with the number of keys processed so far. */
   readonly onProgress?: (keys: number) => void;
 }
 
-/** The longest key or bound of a request, in bytes. */
+/** The longest key or range bound that a request may have, in bytes. */
 export const KEY_BYTES_MAX = 2_048;
 
-/** The most keys in a page. */
+/** The greatest number of keys in one page of a range read. */
 export const PAGE_KEYS = 1_000;
 
-/** Works on all items, `width` at a time. After a failure it starts no more, and awaits the others. */
+/**
+ * Runs `work` for all items, `width` at a time. After a failure it starts no more items, waits for
+ * the running ones, and then rejects.
+ */
 export async function forEachConcurrently<T>(
   items: Iterable<T>,
   { width, signal, work }: {
@@ -35,7 +38,7 @@ export async function forEachConcurrently<T>(
     readonly work: (item: T) => Promise<void>;
   },
 ): Promise<void> {
-  // A loop that throws closes the generator for all loops.
+  // All workers read from one generator. A worker that throws closes it, which stops the others.
   const shared = (function* () {
     yield* items;
   })();
@@ -48,7 +51,10 @@ export async function forEachConcurrently<T>(
   for (const result of results) if (result.status === "rejected") throw result.reason;
 }
 
-/** Runs work that takes many requests. Its failure is `not_applied` only if none of them had an effect. */
+/**
+ * Runs work that sends many requests, and corrects the outcome of its error. The error stays
+ * `not_applied` only if none of the writes can have had an effect, and otherwise becomes `unknown`.
+ */
 export async function asOneChange<T>(send: Send, work: (send: Send) => Promise<T>): Promise<T> {
   let mayBeApplied = false;
   const isNotApplied = (error: unknown): error is KvError =>

@@ -42,7 +42,7 @@ export interface EntryStore {
   watch(options: WatchOptions): AsyncIterable<WatchEvent>;
 }
 
-/** Options of {@linkcode Kv.collection}. */
+/** How a collection ({@linkcode Kv.collection}) handles stored values that do not match its schema. */
 export interface CollectionOptions {
   /**
    * Called with each stored value that does not match the schema. `get`, `list`, `watch` and `mirror` then
@@ -67,7 +67,7 @@ export interface CollectionOptions {
  * ```
  *
  * Its methods throw {@linkcode SchemaError} for a value that does not match the schema, unless
- * {@linkcode CollectionOptions.onInvalid} takes it. Otherwise they throw the same errors as
+ * {@linkcode CollectionOptions.onInvalid} handles it. Otherwise they throw the same errors as
  * {@linkcode Kv}.
  */
 export class Collection<Input, Output> {
@@ -108,7 +108,7 @@ export class Collection<Input, Output> {
   }
 
   /**
-   * Writes an entry, as the schema returns it.
+   * Validates a value, and writes the schema's output for it.
    *
    * @example
    * ```ts
@@ -202,7 +202,8 @@ export class Collection<Input, Output> {
     const position = name === undefined
       ? {}
       : { after: { revision: after?.revision ?? 0, key: this.#prefix.add(name) } };
-    // The node cannot tell which puts become deletions here.
+    // With `onInvalid`, the put of an invalid value becomes a delete event. The node cannot know
+    // which puts those are, so it must not filter.
     const asked = only === "delete" && this.#onInvalid !== undefined ? unfiltered : options;
     return this.#typedEvents(
       this.#kv.watch({ ...asked, ...position, prefix: this.#prefix.text }),
@@ -211,9 +212,9 @@ export class Collection<Input, Output> {
   }
 
   /**
-   * Copies the entries into memory, and keeps them current. Without `onInvalid`, the mirror keeps its last
-   * valid state for as long as a value does not match the schema. Once it is loaded, a value at which the
-   * validator throws is invalid too.
+   * Copies the entries into memory, and keeps them current. Without `onInvalid`, the mirror keeps
+   * its last valid state for as long as a value does not match the schema. After the first load, a
+   * value also counts as invalid if the validator throws an exception for it.
    *
    * @example
    * ```ts
@@ -257,7 +258,9 @@ export class Collection<Input, Output> {
     return { type: "delete", revision, key, ...before };
   }
 
-  /** Returns an entry with its type; null if it is invalid and the collection skips such entries. */
+  /**
+   * Validates an entry. For an invalid one, returns null if `onInvalid` is set, and otherwise throws.
+   */
   async #valid(
     entry: Entry,
     { isReported = true, isThrowInvalid = false } = {},

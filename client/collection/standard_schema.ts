@@ -6,11 +6,11 @@ import { isError } from "../kv_error.ts";
 
 /** A validator that takes `Input` and returns `Output`. */
 export interface StandardSchema<Input = unknown, Output = Input> {
-  /** The properties that the interface requires. */
+  /** The properties that Standard Schema requires of a validator. */
   readonly "~standard": {
-    /** The version of the interface. */
+    /** The version of the Standard Schema interface. */
     readonly version: 1;
-    /** The library of the validator. */
+    /** The name of the library that made the validator, such as `zod`. */
     readonly vendor: string;
     /** Checks a value. */
     readonly validate: (
@@ -26,30 +26,30 @@ export type StandardResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly StandardIssue[] };
 
-/** A problem of a value. */
+/** One problem that a validator found in a value. */
 export interface StandardIssue {
   /** The description of the problem. */
   readonly message: string;
-  /** The path to it within the value. */
+  /** The path to the invalid part of the value. */
   readonly path?:
     | readonly (PropertyKey | { readonly key: PropertyKey })[]
     | undefined;
 }
 
-/** A value that does not match its schema. */
+/** The error for a value that does not match its schema. */
 export class SchemaError extends Error {
   /** Always `SchemaError`. */
   override readonly name = "SchemaError";
   /** The key of the value. A collection names it without its prefix. */
   readonly key: string;
-  /** All problems of the value. */
+  /** All problems that the validator found in the value. */
   readonly issues: readonly StandardIssue[];
 
   static {
     brand(this, "SchemaError");
   }
 
-  /** Creates the error. */
+  /** Creates the error. Its message names the key and the first issue. */
   constructor(key: string, issues: readonly StandardIssue[]) {
     const [first] = issues;
     super(`Cannot use the value of "${key}": ${first?.message ?? "It does not match its schema"}`);
@@ -59,7 +59,7 @@ export class SchemaError extends Error {
 }
 
 /**
- * Returns a value as its schema returns it.
+ * Validates a value, and returns the schema's output for it.
  *
  * @throws {SchemaError} if it does not match
  */
@@ -80,7 +80,7 @@ export function outputOf<Output>(key: string, result: StandardResult<Output>): O
   return result.value;
 }
 
-/** Returns the error for a value at which a validator has thrown. */
+/** Wraps an exception that a validator threw for a key's value in a `SchemaError`. */
 export function schemaErrorOf(key: string, cause: unknown): SchemaError {
   const message = isError(cause) ? cause.message : "The validator threw";
   return Object.assign(new SchemaError(key, [{ message }]), { cause });

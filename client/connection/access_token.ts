@@ -1,4 +1,5 @@
-// The access token of a client. A function is asked for it before the first request, and after refusals.
+// The access token of a client. If the token comes from a function, the client calls that before
+// the first request, and again when a node refuses the token.
 
 import { isError, KvError } from "../kv_error.ts";
 import type { RequestScope } from "../time/request_scope.ts";
@@ -6,42 +7,43 @@ import type { Timers } from "../time/timers.ts";
 import type { AttemptFailure } from "./attempt.ts";
 
 /**
- * An access token, or a function that returns the present one. The client calls the function before its
- * first request, and again when a node refuses the token or denies it a permission. If the function then
- * returns the same token, throws or takes over 15 seconds, the refused call fails.
+ * An access token, or a function that returns the current token. The client calls the function before
+ * its first request, and again when a node refuses the token or denies it a permission. If the function
+ * then returns the same token, throws or takes over 15 seconds, the refused call fails.
  */
 export type TokenSource = string | (() => string | Promise<string>);
 
-/** The shortest time between two calls of the function, however many requests are refused. */
+/** The shortest time between two calls of the token function, however many requests are refused. */
 const PAUSE_MS = 250;
-/** A call that takes longer counts as failed, so that the next refusal can make another. */
+/** The timeout of a call of the token function. After it, the next refusal can start a new call. */
 const CALL_MS_MAX = 15_000;
 /**
- * The refusals in a row that a request or a watch outlasts: that of a token which was outdated already, and
- * that of the present one. A function may make a new token at each call, and all may be refused.
+ * The number of consecutive token refusals after which a request or watch still retries: one for a
+ * token that was already outdated, and one for the current token. A limit is needed because the
+ * token function may return a new token each time, and all of them may be refused.
  */
 const REFUSALS_MAX = 2;
 
-/** The circumstances of a failed attempt. */
+/** Describes an attempt whose token a node has refused. */
 interface Use {
   /** The client's token at the start of the attempt. */
   readonly used: string | undefined;
-  /** The number of refusals in a row, with this one. */
+  /** The number of consecutive refusals of the request, including this one. */
   readonly refusals: number;
   readonly scope: RequestScope;
 }
 
-/** Holds the token, and replaces it. */
+/** Holds a client's access token, and gets a new one from the token function when a node refuses it. */
 export class AccessToken {
   /** The token to send; undefined if there is none. */
   current: string | undefined;
-  /** Whether requests must wait for {@linkcode AccessToken.load}. */
+  /** Whether the token function has yet to finish its first call. Requests then wait for `load`. */
   isPending = false;
   readonly #source: Exclude<TokenSource, string> | undefined;
   readonly #timers: Timers;
   #asking: Promise<void> | undefined;
   #askedMs = -Infinity;
-  /** The reason why the last call has brought no token, as the end of a message. */
+  /** Why the last call of the token function failed, as a suffix for an error message; else empty. */
   #trouble = "";
   #cancelTimer = () => {};
 
@@ -55,9 +57,9 @@ export class AccessToken {
   }
 
   /**
-   * Waits for the first call of the function. If that fails, requests go without a token.
+   * Waits for the first call of the token function. If that fails, requests go without a token.
    *
-   * @throws {KvError} `timeout` if the time of the scope is over before
+   * @throws {KvError} `timeout` if the request times out first
    */
   async load(scope: RequestScope): Promise<void> {
     await this.#renew(scope);
@@ -66,7 +68,10 @@ export class AccessToken {
     throw new KvError("Cannot get the token: The token function has not returned", detail);
   }
 
-  /** Returns a refusal as retryable if there is another token to try. */
+  /**
+   * Handles a refused token: asks the token function for a new one, unless that has already
+   * happened. Returns the failure, marked as retryable if there is now a different token to try.
+   */
   async afterRefusal(
     refusal: AttemptFailure,
     { used, refusals, scope }: Use,
@@ -77,7 +82,7 @@ export class AccessToken {
     return { ...refusal, retryable: true } as AttemptFailure;
   }
 
-  /** Ends a timer, which would keep the process alive. */
+  /** Cancels the pending timer, which would keep the process alive. */
   close(): void {
     this.#cancelTimer();
   }
@@ -92,7 +97,7 @@ export class AccessToken {
     if (pauseMs > 0) {
       await new Promise<void>((end) => this.#cancelTimer = this.#timers.after(pauseMs, end));
     }
-    // The first call follows no refusal, so the next need not wait.
+    // The first call is not caused by a refusal, so the second call need not wait for `PAUSE_MS`.
     if (!this.isPending) this.#askedMs = this.#timers.nowMs();
     const source = this.#source!;
     const overdue = new Promise<never>((_, reject) => {
@@ -112,7 +117,7 @@ export class AccessToken {
   }
 }
 
-/** Whether a node has refused a token, so that another token may succeed. */
+/** Whether a failure is about authentication or permissions, so that another token may succeed. */
 export function isRefusal(failure: AttemptFailure | KvError): boolean {
   return "code" in failure &&
     (failure.code === "unauthenticated" || failure.code === "permission_denied");

@@ -17,8 +17,8 @@ export type RequestKind = "read" | "write" | "idempotent_write" | "admin";
 /** The failure of an attempt. */
 export type AttemptFailure =
   /**
-   * `refused`: no connection was established, so the request was certainly not sent. `lost`: the connection
-   * broke or gave no response, so the request may have been applied.
+   * `refused`: no connection was established, so the request was certainly not sent. `lost`: the
+   * connection broke or gave no response, so the request may have been applied.
    */
   | {
     readonly kind: "refused" | "lost";
@@ -33,7 +33,10 @@ export type AttemptFailure =
     readonly message: string;
     readonly retryable: boolean;
     readonly outcome: Outcome;
-    /** Whether it may be the response to a second copy, after a first one that was applied. */
+    /**
+     * Set if `fetch` may have resent the request. This failure may then be the response to the
+     * second copy, while the first copy was applied.
+     */
     readonly mayBeSecondCopy?: true;
   }
   /** The response is not of RaftKV's API. */
@@ -44,7 +47,7 @@ export type AttemptFailure =
     readonly mayBeSecondCopy?: true;
   };
 
-/** Returns the failure of an attempt that has had no response for a time. */
+/** Creates the failure of an attempt that has waited `silentMs` without a response. */
 export function silence(silentMs: number): AttemptFailure {
   return { kind: "lost", message: `No response within ${Math.round(silentMs)} ms`, silentMs };
 }
@@ -54,7 +57,7 @@ export function noResponse(failure: AttemptFailure): AttemptResult {
   return { kind: "failure", failure, from: null };
 }
 
-/** Returns the failure of an attempt at a node of another store. */
+/** Creates the failure of an attempt that reached a node of a different store than the client's. */
 export function otherStore(outcome: Outcome): AttemptFailure {
   const message = "The node belongs to another store";
   return { kind: outcome === "unknown" ? "lost" : "refused", message };
@@ -71,11 +74,14 @@ export type AttemptResult =
   | {
     readonly kind: "failure";
     readonly failure: AttemptFailure;
-    /** Null if there was no response. */
+    /** The node that responded; null if there was no response. */
     readonly from: ResponseSource | null;
   };
 
-/** Returns the result of a message that has succeeded; null if it is a read whose response needs HTTP. */
+/**
+ * Converts a successful response on a WebSocket or a direct channel into a result. Returns null for
+ * a Deno KV read whose response is too large for that, and which must be repeated over HTTP.
+ */
 export function messageSuccessOf(
   { op, message }: OperationRequest,
   { body, from }: { readonly body: unknown; readonly from: ResponseSource },
@@ -88,44 +94,57 @@ export function messageSuccessOf(
   return { kind: "success", body, status: 200, from };
 }
 
-/** The server's share of the remaining time, so that its response arrives before the client gives up. */
+/**
+ * The share of a request's remaining time that is sent to the server as its timeout, so that the
+ * server's response arrives before the client gives up.
+ */
 const SERVER_SHARE = 0.9;
 /** The longest timeout that the server accepts. */
 export const SERVER_MS_MAX = 60_000;
 
-/** An operation to send to one endpoint. */
+/** One try of a request at one endpoint: the operation, and how to send it. */
 export interface Attempt {
   readonly operation: OperationRequest;
   readonly request: RequestKind;
-  /** Ends the attempt. An attempt has no time limit of its own. */
+  /** Aborts the attempt. An attempt has no time limit of its own. */
   readonly signal: AbortSignal;
-  /** Returns the time that its request has left. */
+  /** Returns the time that is left until the whole request times out. */
   readonly remainingMs: () => number;
-  /** The store that it is meant for. A node of another store does not carry it out. */
+  /** The store that the attempt is meant for. A node of another store refuses it. */
   readonly store?: StoreIdentity;
-  /** The longest wait for a connection, after which it counts as refused; none if not given. */
+  /**
+   * The longest wait for a connection, after which the attempt fails as `refused`; no limit if not
+   * given.
+   */
   readonly connectMsMax?: number;
-  /** Whether the client sends it on its own behalf, so that it keeps no connection open. */
+  /**
+   * Whether this is the client's own background request. Those do not keep connections from going idle.
+   */
   readonly isBackground?: boolean;
   /**
-   * Whether it only needs to learn which node responds, so that a ping on the socket may replace
-   * it.
+   * Whether a WebSocket ping may be sent instead, because only the responding node's identity matters.
    */
   readonly mayPing?: boolean;
   /**
-   * The start of another attempt of its request that waits in vain at this endpoint, by the timers' clock.
-   * It then needs another connection.
+   * Set if an earlier attempt of the same request still waits at this endpoint: the time at which
+   * that one started, by `Timers.nowMs`. This attempt then needs a different connection.
    */
   readonly repeatsMs?: number | undefined;
-  /** Whether it renews a lease, so that this other connection may be the client's spare socket. */
+  /** Whether the attempt renews a lease. A repeated renewal may use the client's spare socket. */
   readonly isRenewal?: boolean;
-  /** Called if a socket carries it. The argument tells whether that has shown signs of life since. */
+  /**
+   * Called if the attempt is sent on a WebSocket. `isHeard` tells whether that socket has received
+   * anything since.
+   */
   readonly onSocket?: (isHeard: () => boolean) => void;
-  /** Called if a new socket has replaced its own, which was dropped or whose node has no leader. */
+  /**
+   * Called if a new socket has replaced the attempt's socket, because the network dropped the old
+   * one or its node has no leader. The request can then retry at once.
+   */
   readonly onStranded?: (() => void) | undefined;
 }
 
-/** The reasons for which a request ends one of its attempts and does not give up. */
+/** The abort reasons with which a request cancels one of its attempts without failing itself. */
 export const ENDINGS: Readonly<Record<"needless" | "overtaken" | "replaced", DOMException>> = {
   needless: new DOMException("An earlier attempt got a response", "AbortError"),
   overtaken: new DOMException("A later attempt got a response", "AbortError"),
@@ -143,15 +162,16 @@ export function unrecognized(status: number): AttemptFailure {
   return { kind: "unrecognized", status, message };
 }
 
-/** Returns the time limit that the node is told, in milliseconds; undefined if it is told none. */
+/** Returns the timeout to send to the node with an attempt, in milliseconds; undefined to send none. */
 export function serverMsOf({ operation, remainingMs }: Attempt): number | undefined {
   const limitMs = Math.max(1, Math.min(SERVER_MS_MAX, Math.floor(remainingMs() * SERVER_SHARE)));
   return isTimed(operation.op, limitMs) ? limitMs : undefined;
 }
 
 /**
- * The statuses with which a proxy refuses a request before it forwards it. It may send 408 and 499 later,
- * and `raftkv proxy` sends 409 for an unknown outcome.
+ * The HTTP statuses with which a proxy refuses a request before forwarding it, so that the write
+ * was not applied. A proxy may send 408 and 499 after forwarding, and `raftkv proxy` sends 409 for
+ * an unknown outcome, so those are not listed.
  */
 const UNFORWARDED: ReadonlySet<number> = new Set(
   [400, 401, 403, 404, 405, 407, 411, 413, 414, 415, 421, 424, 426, 429, 431],
@@ -162,7 +182,9 @@ export function outcomeOf(failure: AttemptFailure): Outcome {
   return "mayBeSecondCopy" in failure ? "unknown" : lastCopyOutcomeOf(failure);
 }
 
-/** Returns the same for the last copy of a request that `fetch` may have sent twice. */
+/**
+ * Like {@linkcode outcomeOf}, but ignores that `fetch` may have sent an earlier copy of the request.
+ */
 export function lastCopyOutcomeOf(failure: AttemptFailure): Outcome {
   switch (failure.kind) {
     case "refused":

@@ -1,9 +1,10 @@
-// The connections of a client. A connection belongs to a node, not to an attempt, as gRPC's subchannels do:
+// The connections of a client. As with gRPC's subchannels, a connection belongs to a node, not to
+// an attempt:
 //
-// - A dial outlives the attempts that wait for it, and serves the next. Dials and silent sockets have time
-//   limits of their own (limits.ts).
+// - A dial outlives the attempts that wait for it, and serves later ones. Dials and silent sockets have
+//   timeouts of their own (limits.ts).
 // - An attempt that is no longer needed leaves its connection open.
-// - Late renewals share one spare socket, on which they overtake the program's data.
+// - Late lease renewals share one spare socket, so that they do not wait behind the program's data.
 // - An idle client has no timer, dial or socket that would keep its process alive.
 //
 // Each node has a channel (channel.ts), which prefers a WebSocket (socket_channel.ts) to HTTP
@@ -18,23 +19,22 @@ import type { Fetch } from "./http.ts";
 import { IDLE_MS, SLOW_MS } from "./limits.ts";
 import type { OpenWatch } from "./watch_stream.ts";
 
-/** The options of {@linkcode Connections}. */
 export type ConnectionsContext = Pick<
   ChannelContext,
   "timers" | "random" | "store" | "mayBeProxy" | "onAnnounced" | "needsFetch" | "redialAfterMs"
 >;
 
-/** The channels of one client. */
+/** All connections of one client. Routes each attempt and watch to the channel of its endpoint. */
 export class Connections {
-  /** The last time at which a part of a large message has arrived on a socket. */
+  /** The last time at which part of a large, still incomplete message arrived on any socket. */
   lastPartMs = -Infinity;
   readonly #context: ChannelContext;
   readonly #timers: Timers;
   /** The first channel of an endpoint carries its requests, and further ones only watches. */
   readonly #channels: Channel[] = [];
-  /** The number of the program's attempts, and of its watches that wait for a connection. */
+  /** The number of the program's attempts in flight, plus its watches that wait for a connection. */
   #users = 0;
-  /** The last time at which the program had an attempt, or a watch on a socket. */
+  /** The last time at which the program had an attempt in flight, or a watch open on a socket. */
   #usedMs = -Infinity;
   #cancelReview: (() => void) | null = null;
   #isClosed = false;
@@ -60,17 +60,17 @@ export class Connections {
     return attempt.isBackground ? result : this.#inUse(result);
   };
 
-  /** Opens a watch. The caller must abort its signal in the end. */
+  /** Opens a watch. The caller must abort the signal when it is done, to release the watch's slot. */
   readonly watch: OpenWatch = this.#watch.bind(this);
 
-  /** Closes all sockets, and ends all dials. The caller has ended the attempts and watches. */
+  /** Closes all sockets, and aborts all dials. The caller must have ended all attempts and watches. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelReview?.();
     const closing = this.#channels.flatMap((channel) => channel.close());
     if (closing.length === 0) return;
     let cancel = () => {};
-    // A node that hangs does not confirm the end.
+    // A node that hangs never confirms the close, so the wait is limited.
     const longEnough = new Promise<void>((resolve) =>
       cancel = this.#timers.after(SLOW_MS, resolve)
     );

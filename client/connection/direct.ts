@@ -24,7 +24,9 @@ import {
 
 export { systemTimers } from "../time/timers.ts";
 
-/** Passes a request to the node. Resolves to null if that declines it. */
+/**
+ * Passes a request to the node in the same process. Resolves to null if the node declines to handle it.
+ */
 export type SendDirect = (request: {
   readonly op: OperationName;
   readonly fields: Readonly<Record<string, unknown>>;
@@ -35,27 +37,32 @@ export type SendDirect = (request: {
   { readonly content: string | FailureBody["error"]; readonly from: ResponseSource } | null
 >;
 
-/** Sends an attempt without a connection. Returns or resolves to null if it must take one. */
+/**
+ * Sends an attempt to an embedded node by a function call. Returns or resolves to null if the
+ * attempt must go through the normal transport instead.
+ */
 export type DirectChannel = (
   attempt: Attempt,
   client: { readonly token: AccessToken; readonly timers: Timers },
 ) => Promise<AttemptResult | null> | null;
 
-/** Takes the sequence number of a write. */
+/** A callback that receives the session and sequence number that were assigned to a write. */
 export type OnSequence = (
   write: { readonly session: string; readonly sequence: number; readonly idempotencyKey: string },
 ) => void;
 
 /**
- * The option `inOrder` of a client, which gets each write as it starts. It calls `send` once the write may
- * go on, or its time is over. `send` retries the write, and calls back when it has its first sequence number.
+ * The client option `inOrder`, with which an embedded node keeps writes in the order of their
+ * calls. The client passes each write to it as the write starts. It must call `send` once the write
+ * may proceed, or has timed out. `send` sends the write with retries, and calls `onSequence` when
+ * the write first gets a sequence number.
  */
 export type InOrder = <T>(
   scope: RequestScope,
   send: (onSequence: OnSequence) => Promise<T>,
 ) => Promise<T>;
 
-/** Returns the option `direct` of a client. */
+/** Builds the client option `direct` from a function that passes requests to the embedded node. */
 export function directChannel(send: SendDirect): DirectChannel {
   return (attempt, { token, timers }) => {
     const { operation, signal, store = {} } = attempt;
@@ -80,7 +87,7 @@ export function directChannel(send: SendDirect): DirectChannel {
   };
 }
 
-/** Divides the fields as HTTP does. */
+/** Splits an attempt's fields into the JSON body and the other fields, as an HTTP request would. */
 function partsOf(attempt: Attempt): Pick<Parameters<SendDirect>[0], "fields" | "body"> {
   const { op, fields: given, message } = attempt.operation;
   const all = messageFieldsOf({ op, fields: given }, serverMsOf(attempt));

@@ -20,26 +20,34 @@ import { afterResending } from "./resending.ts";
 /** The part of `fetch` that the client uses; any implementation will do. */
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
-/** The ways of sending a request over HTTP. */
+/** The two `fetch` functions of a client, which differ in whether they may resend a request. */
 export interface Fetches {
   /** Sends a request, and may send it again when a connection breaks. */
   readonly fetch: Fetch;
-  /** Sends a request at most once; null if there is no such way. */
+  /**
+   * Sends a request at most once; null if neither the runtime nor the program offers such a `fetch`.
+   */
   readonly fetchOnce: Fetch | null;
 }
 
-/** A request over HTTP, with its response. */
+/** One HTTP request and its response, prepared but not yet sent. */
 export interface Exchange {
-  /** Whether it may run to its end without its attempt, which keeps its connection for the next. */
+  /**
+   * Whether the request may run to completion after its attempt was aborted. That keeps the
+   * connection open for later requests.
+   */
   readonly mayFinish: () => boolean;
-  /** Sends the request. It does not reject. */
+  /** Sends the request, which `connection` can abort. Failures are returned, not thrown. */
   readonly run: (connection: AbortController) => Promise<AttemptResult>;
 }
 
-/** The longest body that is worth its transfer only to keep a connection. */
+/**
+ * The largest body whose transfer is completed after its attempt was aborted, only to keep the
+ * connection.
+ */
 const SPARE_BYTES_MAX = 65_536;
 
-/** Returns the exchange of an attempt. */
+/** Prepares the HTTP request of an attempt. */
 export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches): Exchange {
   const { operation, request, signal, store = {} } = attempt;
   const serverMs = serverMsOf(attempt);
@@ -64,7 +72,7 @@ export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches)
   return {
     mayFinish() {
       if (!isSmall || signal.reason === ENDINGS.replaced) return false;
-      // A change that its caller has given up should not be sent any later.
+      // A write that its caller has aborted, or that has timed out, should not be sent any later.
       return request === "read" || signal.reason === ENDINGS.needless ||
         signal.reason === ENDINGS.overtaken;
     },
@@ -79,7 +87,7 @@ export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches)
   };
 }
 
-/** Releases the connection of a result that nobody reads. */
+/** Cancels the body stream of a result that nobody will read, which releases its connection. */
 export function discard(result: AttemptResult): void {
   if (result.kind === "success" && isStream(result.body)) result.body.cancel().catch(() => {});
 }
@@ -103,7 +111,10 @@ export async function resultOf(response: Response, op: OperationName): Promise<A
   return { kind: "failure", failure, from };
 }
 
-/** Reads text and single messages whole. Any other content may be large or endless. */
+/**
+ * Reads a text or protobuf body completely. Returns any other body as a stream, since it may be
+ * large or endless.
+ */
 async function contentOf(response: Response, type: string): Promise<unknown> {
   if (type === "text/plain") return await response.text();
   if (type === "application/x-protobuf") return new Uint8Array(await response.arrayBuffer());

@@ -1,9 +1,10 @@
 // The HTTP connections to one node. `fetch` hides them, so this file infers their state from the
 // responses.
 //
-// If an exchange ends and nothing has arrived from the node since it began, the node is suspect
-// until its next response. Requests then wait for a probe. The probe goes on after they time out,
-// and leaves an open connection for later requests.
+// An exchange is one HTTP request with its response. If an exchange ends and nothing has arrived
+// from the node since it began, the node is suspect until its next response. Requests then wait for
+// a probe, which is a health request. The probe continues after they time out, and leaves an open
+// connection for later requests.
 
 import { LimitError } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
@@ -19,37 +20,45 @@ import { DIAL_MS_MAX, hasOutstayed } from "./limits.ts";
 import type { Lookups } from "./lookups.ts";
 import { type HttpState, nextHttpState } from "./states.ts";
 
-/** The options of an {@linkcode HttpChannel}. */
 export interface HttpChannelContext extends Fetches {
   readonly timers: Timers;
   readonly lookups: Lookups;
-  /** Called when the channel has changed in a way that attempts or its review may wait for. */
+  /**
+   * Called after a state change that waiting attempts, or the timer of the timeout checks, must see.
+   */
   readonly onChange: () => void;
 }
 
-/** An exchange that has begun. */
+/** An HTTP request that is in flight. */
 interface Running {
   readonly startMs: number;
   readonly connection: AbortController;
   readonly result: Promise<AttemptResult>;
-  /** Records that it got no response. */
+  /**
+   * Records that the request got no response. The node becomes suspect if it has sent nothing
+   * meanwhile.
+   */
   readonly onLost: () => void;
 }
 
-/** The greatest number of exchanges that continue after their attempts. */
+/**
+ * The greatest number of HTTP requests per node that keep running after their attempts were aborted.
+ */
 const OWNERLESS_MAX = 8;
 
 const HEALTH = { op: "health", fields: {} } as const;
 
-/** Runs the exchanges with one node. */
+/** Sends the HTTP requests to one node, and tracks whether that node responds. */
 export class HttpChannel {
   readonly #endpoint: string;
   readonly #context: HttpChannelContext;
-  /** The probes, and the exchanges whose attempts have ended. */
+  /**
+   * The running HTTP requests that no attempt waits for: probes, and those whose attempts were aborted.
+   */
   readonly #ownerless = new Set<Running>();
-  /** The exchanges that probably open a connection, oldest first. */
+  /** The running HTTP requests that are probably opening a new connection, oldest first. */
   readonly #dials = new Set<Running>();
-  /** Whether there has been a dial since the last response. */
+  /** Whether a new connection was attempted since the node's last response. */
   #hasDialed = false;
   #responses = 0;
   #heardMs = -Infinity;
@@ -65,12 +74,15 @@ export class HttpChannel {
     return this.#state;
   }
 
-  /** The number of responses so far, and the failure of the last probe that has failed. */
+  /** The number of responses so far, and the failure of the most recent failed probe. */
   get results(): { readonly responses: number; readonly failure: AttemptFailure | undefined } {
     return { responses: this.#responses, failure: this.#failure };
   }
 
-  /** Whether it has exchanges that only {@linkcode HttpChannel.review} would end. */
+  /**
+   * Whether any HTTP request runs without an attempt, so that only {@linkcode HttpChannel.review}
+   * can time it out.
+   */
   get needsReview(): boolean {
     return this.#ownerless.size > 0;
   }
@@ -80,7 +92,7 @@ export class HttpChannel {
     return this.#state !== "suspect" && this.#heardMs >= timeMs;
   }
 
-  /** Runs the exchange of an attempt, and returns when one of the two ends. */
+  /** Sends the HTTP request of an attempt. Resolves when the request ends or the attempt is aborted. */
   async send(exchange: Exchange, signal: AbortSignal): Promise<AttemptResult> {
     const running = this.#run(exchange, { isDial: this.#responses === 0 });
     let onEnded = () => {};
@@ -101,14 +113,20 @@ export class HttpChannel {
     return noResponse(this.silenceSince(running.startMs));
   }
 
-  /** Returns the failure of an attempt that has waited in vain since a time. */
+  /**
+   * Returns the failure of an attempt that has had no response since `startMs`. It blames DNS if a
+   * lookup is pending.
+   */
   silenceSince(startMs: number): AttemptFailure {
     const { timers, lookups } = this.#context;
     const message = lookups.obstacleOf(this.#endpoint);
     return message === null ? silence(timers.nowMs() - startMs) : { kind: "lost", message };
   }
 
-  /** Asks the node for any response, unless a dial that is younger than `intervalMs` may bring one. */
+  /**
+   * Sends a health request to see whether the node responds at all. Does nothing if a request that
+   * began less than `intervalMs` ago is still connecting, or if a new connection would wait for DNS.
+   */
   probe(intervalMs: number): void {
     const { timers, lookups } = this.#context;
     const nowMs = timers.nowMs();
@@ -129,7 +147,9 @@ export class HttpChannel {
     this.#adopt(running);
   }
 
-  /** Ends the exchanges without an attempt whose time is over. */
+  /**
+   * Aborts the HTTP requests that no attempt waits for, once they are too old or the client is idle.
+   */
   review(idleMs: number): void {
     const nowMs = this.#context.timers.nowMs();
     for (const running of this.#ownerless) {
@@ -137,7 +157,7 @@ export class HttpChannel {
     }
   }
 
-  /** Ends all exchanges without an attempt. */
+  /** Marks the channel as closed, and aborts the HTTP requests that no attempt waits for. */
   close(): void {
     this.#state = nextHttpState(this.#state, "closed");
     for (const running of this.#ownerless) this.#end(running);

@@ -1,23 +1,34 @@
 // The time limits of connections, in milliseconds. None of them depends on a request's timeout.
 
-/** The time without a request or watch after which a socket is closed if it would keep the process alive. */
+/**
+ * The idle time, without a request or watch, after which the client closes a socket that would keep
+ * the process alive.
+ */
 export const IDLE_MS = 500;
 
-/** The same for any other (../runtime/idle_sockets.ts). A node keeps an idle HTTP connection as long. */
+/**
+ * The idle time after which a socket closes if it does not keep the process alive
+ * (../runtime/idle_sockets.ts). A node keeps an idle HTTP connection for the same time.
+ */
 export const KEEP_MS = 60_000;
 
 /** The time after which a dial or a ping is slow. The client then also tries HTTP. */
 export const SLOW_MS = 1_000;
 
-/** The shortest time for which the check of a socket delays the use of another connection. */
+/**
+ * The shortest time that the client waits for a socket to respond to a ping, before it tries
+ * another connection.
+ */
 export const CHECK_MS_MIN = 50;
 
-/** The time that one character of a frame is allowed to take, which is that of a link of 64 kbit/s. */
+/**
+ * The transfer time to allow for each character of a frame, which corresponds to a link of 64 kbit/s.
+ */
 export const CHARACTER_MS = 1 / 8;
 
 /**
- * The time for which the client waits for a node that no request needs. A silent node is dialed again at
- * this interval, since `fetch` does not tell a slow dial from a lost one.
+ * The timeout of background requests, and of dials once the client is idle. It is also the interval
+ * at which a silent node is probed again, since `fetch` does not tell a slow dial from a lost one.
  */
 export const PATIENCE_MS = 3_000;
 
@@ -25,15 +36,18 @@ export const PATIENCE_MS = 3_000;
 export const DIAL_MS_MAX = 20_000;
 
 /**
- * The time after which a silent socket is given up. So is a dial, if its node responds over HTTP. A socket
- * that was idle for as long is checked before its next use.
+ * The time after which a silent socket is given up. A WebSocket dial is given up after this time too,
+ * if its node responds over HTTP. A socket that was idle for this long is pinged before its next use.
  */
 export const SILENT_MS_MAX = DIAL_MS_MAX / 2;
 
-/** Whether a dial of this age must end, in a client that has been idle for this time. */
+/**
+ * Whether a dial or unattended HTTP request must be aborted: it is too old, or the client has been
+ * idle for too long.
+ */
 export function hasOutstayed(
   { ageMs, idleMs }: { readonly ageMs: number; readonly idleMs: number },
 ): boolean {
-  // It would keep an idle process alive.
+  // In an idle client, it would keep the process alive.
   return ageMs >= DIAL_MS_MAX || idleMs >= PATIENCE_MS;
 }

@@ -4,18 +4,20 @@
 // does not dial a silent node again while a lookup of its name has no answer. Only such dials wait: a node
 // that responds, or that is reached through a proxy, is never held back.
 
-/** The lookups of a process. */
+/**
+ * Tracks the pending DNS lookups of the process, so that dials can be held back while DNS is silent.
+ */
 export interface Lookups {
   /** Returns the reason why a new connection to a URL would wait for DNS; null if there is none. */
   obstacleOf(url: string): string | null;
-  /** Notes that a URL is dialed again without a response. */
+  /** Records that a URL is being dialed again without having responded, so DNS may be the cause. */
   suspect(url: string): void;
 }
 
-/** The lookups of a `fetch` that may use no DNS at all. */
+/** A `Lookups` that never reports a pending lookup. It is for a `fetch` whose use of DNS is unknown. */
 export const UNKNOWN_LOOKUPS: Lookups = { obstacleOf: () => null, suspect() {} };
 
-/** Returns the reason why a host has no address yet. */
+/** Returns the message that a host's DNS lookup is still pending. */
 export function unanswered(host: string): string {
   return `DNS has not answered the lookup of ${host}`;
 }

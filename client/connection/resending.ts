@@ -7,7 +7,7 @@
 import type { FailureCode } from "@raftkv/core/api";
 import type { AttemptFailure } from "./attempt.ts";
 
-/** The refusals that follow from the request alone. */
+/** The errors that depend only on the request's content, so that every copy of it gets the same one. */
 const BY_REQUEST: ReadonlySet<FailureCode> = new Set([
   "invalid_json",
   "invalid_body",
@@ -26,7 +26,10 @@ const BY_REQUEST: ReadonlySet<FailureCode> = new Set([
   "headers_too_large",
 ]);
 
-/** The refusals that the store gives after it has looked up the idempotency key, and then gives every copy. */
+/**
+ * The errors that the store returns after looking up the idempotency key, so that every copy of a
+ * write with that key gets the same one.
+ */
 const BY_STORE: ReadonlySet<FailureCode> = new Set([
   "precondition_failed",
   "future_revision",
@@ -40,7 +43,10 @@ const BY_STORE: ReadonlySet<FailureCode> = new Set([
   "lease_full",
 ]);
 
-/** Returns the failure of a change that `fetch` may have sent twice. */
+/**
+ * Adjusts the failure of a write that `fetch` may have sent twice, so that it counts as
+ * `not_applied` only if both copies must have failed.
+ */
 export function afterResending(
   failure: AttemptFailure,
   { hasIdempotencyKey }: { readonly hasIdempotencyKey: boolean },

@@ -6,19 +6,22 @@ import { messageText } from "../wire/raw_json.ts";
 
 /** The part of `WebSocket` that the client uses. */
 export interface SocketLike {
-  /** Sends a text. */
+  /** Sends a text message. */
   send(text: string): void;
   /** Starts to close the connection. */
   close(code?: number): void;
-  /** Listens to changes of the connection. */
+  /** Adds a listener for the opening, closing or failure of the connection. */
   addEventListener(type: "open" | "close" | "error", listener: () => void): void;
   /** Listens to messages. */
   addEventListener(type: "message", listener: (event: { readonly data: unknown }) => void): void;
 }
 
-/** A socket that the client may have opened itself. */
+/** A WebSocket with an optional extra method, which the sockets that the client opens itself have. */
 export interface ClientSocket extends SocketLike {
-  /** Sets whether it keeps the process alive. A socket with this method closes by itself when it stays idle. */
+  /**
+   * Sets whether the socket keeps the process alive. A socket with this method closes by itself
+   * when it stays idle.
+   */
   setReferenced?(isReferenced: boolean): void;
 }
 
@@ -31,37 +34,40 @@ export type SocketMessage = Readonly<Record<string, unknown>>;
 /** Called with each message of a request or watch, and with null when the connection has ended. */
 export interface Listener {
   (message: SocketMessage | null): void;
-  /** Called if a new socket has replaced its own, which was dropped or whose node has no leader. */
+  /**
+   * Called if a new socket has replaced the request's socket, because the network dropped the old
+   * one or its node has no leader.
+   */
   onStranded?: (() => void) | undefined;
-  /** The time at which the socket has taken its request. */
+  /** The time at which the request was queued on the socket. */
   sentMs?: number;
-  /** The length of the frame that carries its request, in characters. */
+  /** The length of the frame that carries the request, in characters. */
   frameLength?: number;
 }
 
-/** The greatest number of messages in a frame. */
+/** The greatest number of messages that are batched into one WebSocket frame. */
 const FRAME_MESSAGES_MAX = 1_000;
 /**
- * The greatest length of a frame in characters of up to three bytes. A node closes the connection
- * at more than 1,572,864 bytes.
+ * The greatest length of a frame in characters, each of which takes up to three bytes. A node
+ * closes the connection if a frame has more than 1,572,864 bytes.
  */
 const FRAME_LENGTH_MAX = 520_000;
 /**
- * The greatest length of a frame with several messages. A node responds only to whole frames, so on a slow
- * link a long one makes it seem silent.
+ * The greatest length of a frame that batches several messages. A node responds only after a whole
+ * frame has arrived, so on a slow link a long frame would make the node seem silent.
  */
 const BATCH_LENGTH_MAX = 65_536;
 
-/** The options of a {@linkcode Socket}. */
+/** The callbacks through which a {@linkcode Socket} sends frames and reports its use. */
 export interface SocketContext {
   readonly send: (frame: string) => void;
-  /** Called when it has taken a request. */
+  /** Called after a request has been queued for sending. */
   readonly onRequest: (listener: Listener | undefined) => void;
-  /** Called when it has stopped waiting for an id. */
+  /** Called after {@linkcode Socket.forget} has dropped a request or watch. */
   readonly onForget: () => void;
 }
 
-/** The requests and watches of one connection. */
+/** Multiplexes requests and watches over one WebSocket, and passes each response to its listener. */
 export class Socket {
   readonly #context: SocketContext;
   readonly #requests = new Map<number, Listener>();
@@ -69,7 +75,7 @@ export class Socket {
   /** The requests without a response, oldest first. */
   readonly requests: ReadonlyMap<number, Listener> = this.#requests;
   readonly watches: ReadonlyMap<number, Listener> = this.#watches;
-  /** The messages of the next frames; null once the connection has ended. */
+  /** The messages that wait to be sent; null once the connection has ended. */
   #outgoing: string[] | null = [];
   #ids = 0;
 
@@ -80,8 +86,8 @@ export class Socket {
   /**
    * Sends a request. `listener` is called with the response, or null.
    *
-   * @returns Its id, for {@linkcode Socket.forget}; null if it is too large or too deep for a frame,
-   *   and was not sent.
+   * @returns The request's id, for {@linkcode Socket.forget}. Null if it was not sent, because it
+   *   is too large or too deeply nested for a frame.
    */
   request(fields: Readonly<Record<string, unknown>>, listener?: Listener): number | null {
     const id = this.#ids + 1;
@@ -100,7 +106,7 @@ export class Socket {
     return id;
   }
 
-  /** Calls `listener` with the messages of a watch from now on. */
+  /** Passes all further messages of a watch to `listener`. */
   follow(watch: number, listener: Listener): void {
     this.#watches.set(watch, listener);
   }
@@ -150,10 +156,16 @@ export class Socket {
   }
 }
 
-/** The deepest nesting of a message. A node reads 200 levels, and a frame of several adds one. */
+/**
+ * The deepest JSON nesting of a message. A node accepts 200 levels, and batching into an array adds
+ * one.
+ */
 const MESSAGE_DEPTH_MAX = 199;
 
-/** Whether a node would refuse the whole frame of a message, and so answer none of its requests. */
+/**
+ * Whether a message's JSON is nested so deeply that a node would refuse its whole frame, including
+ * the other requests in it.
+ */
 function isTooDeep(text: string): boolean {
   if (text.length <= 2 * MESSAGE_DEPTH_MAX) return false;
   for (let at = 0, depth = 0; at < text.length; at++) {
@@ -165,7 +177,7 @@ function isTooDeep(text: string): boolean {
   return false;
 }
 
-/** Divides messages into frames. */
+/** Groups messages into frames, within the limits on a frame's length and number of messages. */
 function framesOf(messages: readonly string[]): readonly string[][] {
   const frames: string[][] = [];
   let left = 0;

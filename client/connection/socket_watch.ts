@@ -10,7 +10,8 @@ import type { WatchMessage } from "../wire/watch_message.ts";
 import { WatchBroken, type WatchFields } from "./watch_stream.ts";
 
 /**
- * The greatest number of messages for a slow consumer; with more, the watch is opened again later.
+ * The greatest number of messages buffered for a slow consumer. Beyond it the watch is canceled,
+ * and opened again once the consumer has caught up.
  */
 const WAITING_MAX = 1_024;
 
@@ -35,7 +36,7 @@ export class SocketWatch {
     if (signal.aborted) this.#push(null);
     signal.addEventListener("abort", () => {
       this.#push(null);
-      // The next watch would only wait as long in a connection on which nothing arrives.
+      // Retire a silent socket, or the next watch would wait on it for just as long.
       if (signal.reason instanceof LimitError && subchannel.quietMs >= SILENT_MS_MAX) {
         subchannel.retire();
       }
@@ -56,7 +57,7 @@ export class SocketWatch {
         if (this.#isFull && this.#waiting.length === 0) return;
         const message = await this.#next();
         if (message === null) throw broken();
-        // The token has lost its right.
+        // The token is no longer permitted to watch these keys.
         if (isFailure(message.error)) {
           throw new WatchBroken({ ...message.error, kind: "responded" });
         }
@@ -92,7 +93,10 @@ export class SocketWatch {
   }
 }
 
-/** Returns the first message of a watch: the revision before its start, as a bookmark. */
+/**
+ * Converts the response to a watch request into the watch's first message: a bookmark for the
+ * revision before its start, or `compacted`. Throws if the node refused the watch.
+ */
 function startOf({ result, error }: SocketMessage): WatchMessage {
   if (isFailure(error)) {
     const { compactRevision } = error;

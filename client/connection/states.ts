@@ -21,16 +21,19 @@
 import { redialDelayMs } from "../time/backoff.ts";
 import { CHECK_MS_MIN, SLOW_MS } from "./limits.ts";
 
-/** The times of a socket's dial, and of the node's `hello`. */
+/** When a socket was dialed, and when the node's `hello` arrived on it. */
 interface Opening {
   readonly dialedMs: number;
   readonly openedMs: number;
 }
 
-/** The state of a socket. `askedMs` is the time of a dial or ping after which nothing has arrived. */
+/**
+ * The state of a socket. `askedMs` is the time of a dial or ping that has had no response yet, else
+ * null.
+ */
 export type SocketState =
   | { readonly kind: "connecting"; readonly askedMs: number }
-  /** Only this state takes new attempts and watches. */
+  /** Only a socket in this state accepts new attempts and watches. */
   | { readonly kind: "ready"; readonly askedMs: number | null; readonly opening: Opening }
   | {
     readonly kind: "suspect";
@@ -38,10 +41,10 @@ export type SocketState =
     readonly opening: Opening;
     readonly cause: "slow_ping" | Doubt;
   }
-  /** These keep `askedMs`, from which the channel counts its outage. */
+  /** A socket that is ending keeps `askedMs`, which its channel uses as the start of the outage. */
   | { readonly kind: "draining" | "closed"; readonly askedMs: number | null };
 
-/** A reason to suspect a socket before its ping is slow. */
+/** A reason to mark a socket as suspect at once, without waiting until its ping is slow. */
 export type Doubt = "long_idle" | "unanswered_request";
 
 /** An event in the life of a socket. */
@@ -76,7 +79,7 @@ export function nextSocketState(
   }
 }
 
-/** Returns the time after a socket's dial or ping for which requests wait, before they also try HTTP. */
+/** Returns how long after a socket's dial or ping requests wait for it, before they also try HTTP. */
 export function graceMsOf(state: SocketState): number {
   if (state.kind === "connecting") return SLOW_MS;
   if (state.kind !== "suspect" || state.cause !== "long_idle") return 0;
@@ -85,7 +88,7 @@ export function graceMsOf(state: SocketState): number {
   return Math.min(Math.max(CHECK_MS_MIN, openedMs - dialedMs), SLOW_MS);
 }
 
-/** The state between two dials. A backoff allows the next from `untilMs` on. */
+/** The state between two dials. In `backoff`, the next dial is allowed from `untilMs` on. */
 type Pause =
   | { readonly kind: "idle" }
   | { readonly kind: "backoff"; readonly failures: number; readonly untilMs: number };
@@ -95,7 +98,9 @@ export type DialState<Socket> =
   | Pause
   | { readonly kind: "connecting"; readonly socket: Socket; readonly after: Pause };
 
-/** An event of a dial. One that fails beside a ready socket was `needless`, and does not count. */
+/**
+ * An event of a dial. `needless` is a failure while another socket is ready, which causes no backoff.
+ */
 export type DialEvent<Socket> =
   | { readonly kind: "started"; readonly socket: Socket }
   | { readonly kind: "opened" | "needless" }
@@ -122,15 +127,20 @@ export function nextDialState<Socket>(
   }
 }
 
-/** Returns the state in which the last dial that has ended left its channel. */
+/** Returns the idle or backoff state that the last finished dial left, ignoring a dial in progress. */
 export function pauseOf(state: DialState<unknown>): Pause {
   return state.kind === "connecting" ? state.after : state;
 }
 
-/** The state of HTTP. While it is suspect, requests wait for a response to a probe. */
+/**
+ * The state of HTTP to one node. While it is `suspect`, requests wait until a probe gets a response.
+ */
 export type HttpState = "idle" | "connecting" | "ready" | "suspect" | "closed";
 
-/** Returns the state of HTTP after an event. An exchange is `lost` if nothing has arrived since it began. */
+/**
+ * Returns the next state of HTTP to one node. The event `lost` means that a request has ended, and
+ * that the node has sent nothing since that request began.
+ */
 export function nextHttpState(
   state: HttpState,
   event: "dialed" | "responded" | "lost" | "closed",

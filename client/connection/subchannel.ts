@@ -9,7 +9,6 @@ import { type Doubt, nextSocketState, type SocketEvent, type SocketState } from 
 
 const PROTOCOL = "raftkv.v1";
 
-/** The options of a {@linkcode Subchannel}. */
 export interface SubchannelContext {
   readonly open: OpenSocket;
   readonly timers: Timers;
@@ -21,12 +20,12 @@ export interface SubchannelContext {
   readonly onChange: () => void;
 }
 
-/** A connection to a node, and its state. */
+/** One WebSocket connection to a node, with its state and the times that show whether it is alive. */
 export class Subchannel {
   readonly socket: Socket;
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;
-  /** Whether the node has said in its `hello` that it takes the reads and writes of Deno KV. */
+  /** Whether the node said in its `hello` that it accepts Deno KV reads and writes on this socket. */
   servesDenoKv = false;
   readonly #endpoint: string;
   readonly #context: SubchannelContext;
@@ -34,10 +33,16 @@ export class Subchannel {
   #state: SocketState;
   #from: ResponseSource = { nodeId: null, leaderId: null };
   #isReferenced = true;
-  /** The time at which the node has sent its `hello`, or has last had a leader; null before that. */
+  /**
+   * The time of the node's `hello`, or the last time it was known to have a leader; null before the
+   * `hello`.
+   */
   #ledMs: number | null = null;
   #heardMs: number;
-  /** The time since which the node owes a message; null if it owes none. */
+  /**
+   * The time since which the client has been waiting for any message from the node; null if it
+   * expects none.
+   */
   #owedMs: number | null = null;
 
   /** Connects to the node at a base URL. */
@@ -75,14 +80,15 @@ export class Subchannel {
     return this.#state.askedMs === null ? this.#state : this.#stateAfter("time_passed");
   }
 
-  /** The node at the other end, its cluster and its leader. */
+  /** The identity of the node at the other end, with its cluster and leader. */
   get from(): ResponseSource {
     return this.#from;
   }
 
   /**
-   * `busy`: it carries a request or a watch. `parked`: it is owed nothing, lets the process end, and closes
-   * by itself after `KEEP_MS`. `unused`: it is neither, so an idle client must close it.
+   * How the socket is being used. `busy`: it carries a request or a watch. `parked`: no response is
+   * pending, it does not keep the process alive, and it closes by itself after `KEEP_MS`. `unused`:
+   * it is neither, so an idle client must close it.
    */
   get use(): "busy" | "unused" | "parked" {
     if (this.socket.requests.size + this.socket.watches.size > 0) return "busy";
@@ -91,8 +97,9 @@ export class Subchannel {
   }
 
   /**
-   * The reason why another node would serve better, once it has lasted for `SLOW_MS`. Most elections are over
-   * sooner. But a node whose disk hangs is `stuck`: it has let a request wait before it names no leader.
+   * Why another node would serve better than this one; null if there is no reason. A problem counts
+   * only after `SLOW_MS`, since most elections end sooner. `stuck` counts from the oldest request
+   * instead: a node whose disk hangs has already let a request wait by the time it reports no leader.
    */
   get trouble(): "stuck" | "leaderless" | "silent" | null {
     if (this.#from.leaderId === null) {
@@ -103,43 +110,53 @@ export class Subchannel {
     return this.silentMs >= SLOW_MS ? "silent" : null;
   }
 
-  /** The age of the dial or ping to which nothing has arrived; 0 if there is none. */
+  /** The time since the dial or ping that has had no response yet; 0 if there is none. */
   get silentMs(): number {
     return this.#ageOf(this.#state.askedMs);
   }
 
-  /** The age of the last message. */
+  /** The time since the last message from the node. */
   get quietMs(): number {
     return this.#ageOf(this.#heardMs);
   }
 
-  /** Whether it is ready, and a message has arrived after a time. */
+  /** Whether the socket is ready, and has received a message after `timeMs`. */
   isHeardSince(timeMs: number): boolean {
     return this.#heardMs > timeMs && this.state.kind === "ready";
   }
 
   /**
-   * Returns the time until the node will have owed a message for `limitMs`. A node responds only to whole
-   * frames, so the limit is longer if a slow link could still be carrying the oldest request.
+   * Returns how much longer the node may stay silent, if the limit for a pending response is
+   * `limitMs`. A node responds only to whole frames, so the limit is extended if a slow link could
+   * still be carrying the oldest request.
    */
   remainingSilenceMs(limitMs: number): number {
     const [oldest] = this.socket.requests.values();
     return Math.max(limitMs, (oldest?.frameLength ?? 0) * CHARACTER_MS) - this.#ageOf(this.#owedMs);
   }
 
-  /** Pings a node that has been slow to respond. Its answer tells a slow request from a dead connection. */
+  /**
+   * Pings the node if a response has been pending for `SLOW_MS`. The ping tells a slow request from
+   * a dead connection.
+   */
   maybePing(): void {
     if (this.#ageOf(this.#owedMs) >= SLOW_MS) this.#ping();
   }
 
-  /** Pings the node and ends the watches. The socket is suspect until the next message. */
+  /**
+   * Marks the socket as suspect until its next message. Also pings the node, and ends the socket's
+   * watches.
+   */
   doubt(cause: Doubt): void {
     this.#ping();
     this.#apply(cause);
     this.#endWatches();
   }
 
-  /** Ends its watches, and closes it after the last response to a request. */
+  /**
+   * Stops using the socket: ends its watches, and closes it once its pending requests have their
+   * responses.
+   */
   retire({ isStranded = false } = {}): void {
     if (hasEnded(this.#state)) return;
     this.#apply("retired");
@@ -157,7 +174,7 @@ export class Subchannel {
     return nextSocketState(this.#state, { event, nowMs: this.#context.timers.nowMs() });
   }
 
-  /** Returns whether the event has changed the state. */
+  /** Applies an event to the socket's state, and returns whether the state changed. */
   #apply(event: SocketEvent): boolean {
     const before = this.#state;
     this.#state = this.#stateAfter(event);
@@ -200,7 +217,10 @@ export class Subchannel {
     }
   }
 
-  /** Closes it once it has drained. Until then it keeps the process alive just while it is busy or doubted. */
+  /**
+   * Called when the socket's requests or watches change. Closes a retired socket that has drained.
+   * Otherwise lets the socket keep the process alive only while it is busy, or was marked by `doubt`.
+   */
   #onUse(): void {
     const state = this.#state;
     const isBusy = this.use === "busy";

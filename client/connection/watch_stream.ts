@@ -9,7 +9,7 @@ import { httpRequestOf } from "../wire/operation.ts";
 import { sourceOf } from "../wire/response_source.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";
 
-/** The end of a watch by a failure. */
+/** Thrown when the connection of a watch fails, or a node refuses the watch. */
 export class WatchBroken extends Error {
   override readonly name = "WatchBroken";
   readonly failure: AttemptFailure;
@@ -61,7 +61,8 @@ export async function* httpWatch(
   try {
     if (!response.ok || response.body === null) {
       const refusal = await broken(response);
-      // The refusal of another store must not end the watch.
+      // Yield the node's identity first. If it belongs to another store, its refusal must not end
+      // the watch.
       if (opening.from.clusterId !== null) yield opened;
       throw refusal;
     }
@@ -86,7 +87,7 @@ async function broken(response: Response): Promise<WatchBroken> {
 function messageOf(line: string, status: number): WatchMessage {
   const message = parseJson(line);
   if (isWatchMessage(message)) return message;
-  // The token has lost its right.
+  // The token is no longer permitted to watch these keys.
   if (isFailureBody(message)) throw new WatchBroken({ ...message.error, kind: "responded" });
   throw new WatchBroken(unrecognized(status));
 }

@@ -28,16 +28,25 @@ import { WatchPools } from "./watch_pools.ts";
 
 export { backoffMs, onAbort };
 
-/** The time after which a client also asks another node: about the length of an election. */
+/**
+ * The longest wait before the client also sends a request to a second node: about the length of an
+ * election.
+ */
 const ATTEMPT_STEP_MS = 1_500;
-/** The number of reads, of writes and of opening watches in flight. Each may take a connection. */
+/**
+ * The limit on concurrent reads, on concurrent writes, and on watches being opened. Each may take a
+ * connection.
+ */
 const IN_FLIGHT_MAX = 64;
-/** After a response above `MESSAGE_BYTES_MAX`, reads use HTTP for this time, since more of the kind are likely. */
+/**
+ * After a response larger than `MESSAGE_BYTES_MAX`, reads use HTTP for this time, since more large
+ * responses are likely.
+ */
 const LARGE_READS_MS = 1_000;
 
-/** The response to a metadata exchange, as far as this client reads it. */
+/** The part of KV Connect's metadata response that this client reads. */
 export interface DatabaseMetadata {
-  /** The URLs of the data paths. */
+  /** The URLs to which KV Connect's reads, writes and watches are sent. */
   readonly endpoints: readonly { readonly url: string }[];
 }
 
@@ -45,7 +54,7 @@ type Limiters = Readonly<Record<"reads" | "writes", Limiter>>;
 
 /** A connection to the databases of a cluster. Its requests reject with a `KvError`. */
 export class KvConnectClient implements AsyncDisposable {
-  /** Its clock and timers. */
+  /** The client's clock and timers: those of the `timers` option, or else the runtime's. */
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
@@ -59,7 +68,7 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #callers = new WeakMap<object, Limiters>();
   readonly #pools: WatchPools;
   readonly #release: () => Promise<void>;
-  /** The time of the last large response. */
+  /** The time of the last read response that was larger than `MESSAGE_BYTES_MAX`. */
   #largeReadMs = -Infinity;
   #released: Promise<void> | undefined;
 
@@ -99,15 +108,16 @@ export class KvConnectClient implements AsyncDisposable {
     return this.#endpoints.stores.split !== null || this.#endpoints.lacksNode;
   }
 
-  /** Sends the request of a metadata exchange. */
+  /** Sends KV Connect's metadata request for a database, and returns the response. */
   metadata(database: string, message: Uint8Array): Promise<DatabaseMetadata> {
     const call = { op: "kvConnect", fields: { database }, message, prefer: "any" } as const;
     return this.#read({ ...call, check: isMetadata });
   }
 
   /**
-   * Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. If several callers share the client,
-   * each passes an object as `caller`. It then has its own queue, so that its bursts delay no other.
+   * Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. If several callers share the
+   * client, each passes its own object as `caller`. Each caller then has its own queue, so that its
+   * bursts do not delay the others.
    */
   read(
     database: string,
@@ -126,7 +136,7 @@ export class KvConnectClient implements AsyncDisposable {
     });
   }
 
-  /** Sends an `AtomicWrite` that is not applied, and rejects if it would fail now. */
+  /** Checks an `AtomicWrite` without applying it. Rejects if the write would fail now. */
   async dryRun(database: string, message: Uint8Array): Promise<void> {
     const call = { op: "dryRun", fields: { database }, message, prefer: "leader" } as const;
     await this.#read({ ...call, check: isBytes });
@@ -140,11 +150,14 @@ export class KvConnectClient implements AsyncDisposable {
     database: string,
     message: Uint8Array | Promise<Uint8Array>,
     { caller, skipsQueue }: {
-      /** Works as for a read. */
+      /**
+       * Identifies one of several callers that share the client, so that it gets its own queue of
+       * writes.
+       */
       readonly caller?: object | undefined;
       /**
-       * Whether it overtakes the writes that wait for one of the 64 slots, as the renewal of a claim
-       * must. The caller sends one such write at a time.
+       * Whether the write skips the queue for the 64 write slots, as the renewal of a queue
+       * message's claim must. The caller sends one such write at a time.
        */
       readonly skipsQueue?: boolean | undefined;
       /** @deprecated It is ignored. */
@@ -181,7 +194,7 @@ export class KvConnectClient implements AsyncDisposable {
     const scope = new RequestScope(this.timers, Infinity, signals);
     if (scope.signal.aborted) return scope.dispose();
     const pool = this.#pools.enter();
-    // A caller that reads no more never reaches the end of this function.
+    // Clean up on abort too, since a caller that stops reading never reaches the `finally` below.
     onAbort(scope.signal, () => {
       scope.dispose();
       pool.leave();
@@ -216,7 +229,7 @@ export class KvConnectClient implements AsyncDisposable {
     );
   }
 
-  /** Runs work once its caller and the client each have a free slot. */
+  /** Runs work once there is a free slot, both in the caller's own limiter and in the client's. */
   #limit<T>(
     kind: keyof Limiters,
     caller: object | undefined,
@@ -236,7 +249,10 @@ export class KvConnectClient implements AsyncDisposable {
     return new Limiter({ timers, slots: IN_FLIGHT_MAX, obstacle: () => this.obstacle, next });
   }
 
-  /** Yields the frames of a watch, from one node after another. */
+  /**
+   * Yields the frames of a watch. Whenever its stream ends, it opens the watch again, possibly at
+   * another node.
+   */
   async *#follow(
     call: Call<ReadableStream<Uint8Array>>,
     { requester, scope }: { readonly requester: Requester; readonly scope: RequestScope },

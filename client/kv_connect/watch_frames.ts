@@ -5,10 +5,10 @@ import type { Timers } from "../time/timers.ts";
 
 /** The silence after which a node counts as hung: it sends a ping every five seconds. */
 const SILENCE_MS_MAX = 7_000;
-/** The size of the length before each message. */
+/** The size of the length prefix before each message, in bytes. */
 const LENGTH_BYTES = 4;
 
-/** The end of a watch, and its clock. */
+/** The signal that ends a watch's stream, and the timers that detect a silent node. */
 export interface FrameOptions {
   readonly signal: AbortSignal;
   readonly timers: Timers;
@@ -62,8 +62,9 @@ async function* chunksOf(
 }
 
 /**
- * Reads frames as fast as they come, and yields the latest one whenever the caller asks. Each frame
- * but a ping has the whole state. The caller must end the source when it stops iterating.
+ * Reads frames as fast as they arrive, and yields the latest one whenever the caller asks. Skipping
+ * frames is safe, since each frame except a ping has the whole state. The caller must end the
+ * source when it stops iterating.
  */
 export async function* latestOf(
   frames: AsyncIterable<Uint8Array>,

@@ -5,34 +5,37 @@ import type { Fetch } from "../connection/http.ts";
 import { transportOf, type TransportOptions } from "../runtime/transport.ts";
 import { http2Fetch } from "../runtime/choice.ts";
 
-/** The connections of some watches. */
+/** A group of watches that use the same `fetch`, and so the same connection pool. */
 export interface Pool {
   readonly fetch: Fetch;
-  /** Whether its watches share connections, so that an unread one would block the others. */
+  /**
+   * Whether the pool's watches share HTTP/2 connections, so that an unread watch would block the
+   * others.
+   */
   readonly isShared: boolean;
   /** Removes one watch from the pool. */
   leave(): void;
 }
 
 const UNSHARED_WATCHES_MAX = 16;
-/** A node takes 4,096 streams on a connection. */
+/** The greatest number of watches in one HTTP/2 pool. A node accepts 4,096 streams on a connection. */
 const SHARED_WATCHES_MAX = 4_000;
 
-/** The pools of one client. */
+/** Assigns the KV Connect watches of one client to connection pools. */
 export class WatchPools {
   readonly #options: TransportOptions;
   readonly #usual: Pool;
   /** The number of watches in each pool. */
   readonly #counts = new Map<Pool, number>();
 
-  /** @param fetch The usual `fetch`. */
+  /** @param fetch The client's normal `fetch`, which the first few watches use. */
   constructor(options: TransportOptions, fetch: Fetch) {
     this.#options = options;
     this.#usual = { fetch, isShared: false, leave: () => this.#count(this.#usual, -1) };
     this.#counts.set(this.#usual, 0);
   }
 
-  /** Returns the pool of a new watch. */
+  /** Adds a watch to a pool that has capacity, opening a new pool if needed, and returns that pool. */
   enter(): Pool {
     const [pool = this.#open()] =
       [...this.#counts].find(([{ isShared }, count]) =>

@@ -4,7 +4,7 @@ import type { RequestOptions } from "../request_options.ts";
 import { type Compare, HAS_FULL_KEY, when } from "../txn/compare.ts";
 import { ClaimLostError } from "./claim_lost_error.ts";
 
-/** The functions of the client that keep and give up a {@linkcode Claim}. */
+/** The client's internal state behind a {@linkcode Claim}, with the functions that release it. */
 export interface ClaimHold {
   readonly key: string;
   readonly token: number;
@@ -13,9 +13,9 @@ export interface ClaimHold {
   abandon(): Promise<void>;
 }
 
-/** Options of {@linkcode Kv.lock}. */
+/** The time to live of a lock or leadership, and the limits of the wait for it. */
 export interface ClaimOptions {
-  /** Seconds until the lock is released after the process crashed; 15 if not given. */
+  /** Seconds until the lock is released if the holder's process crashes; 15 if not given. */
   readonly ttl?: number;
   /** Aborts the wait, and leaves the queue. */
   readonly signal?: AbortSignal;
@@ -35,7 +35,7 @@ export interface ClaimOptions {
  * ```
  */
 export class Claim implements AsyncDisposable {
-  /** Its key in the store, also if it belongs to a namespace. */
+  /** The full key of the lock or leadership in the store. A namespace does not make it relative. */
   readonly key: string;
   /**
    * The fencing token: greater than that of every earlier holder. A protected resource should
@@ -44,7 +44,9 @@ export class Claim implements AsyncDisposable {
   readonly token: number;
   readonly #hold: ClaimHold;
 
-  /** Creates it from a key that is the first in its queue. */
+  /**
+   * Wraps a lock or leadership that the client has acquired. Programs get one from `lock` or `elect`.
+   */
   constructor(hold: ClaimHold) {
     this.key = hold.key;
     this.token = hold.token;
@@ -52,16 +54,16 @@ export class Claim implements AsyncDisposable {
   }
 
   /**
-   * Aborted when it is lost or may be lost, with a {@linkcode ClaimLostError} as the reason. The
-   * reason is an `AbortError` if the program has released it or closed the client.
+   * Aborted when the lock or leadership is lost or may be lost, with a {@linkcode ClaimLostError} as
+   * the reason. The reason is an `AbortError` if the program has released it or closed the client.
    */
   get signal(): AbortSignal {
     return this.#hold.signal;
   }
 
   /**
-   * Returns the condition that it is still held, for transactions that depend on it. It means the same
-   * in every namespace and in the plain client.
+   * Returns a transaction condition that is true while the lock or leadership is still held. It
+   * means the same in every namespace and in the plain client.
    *
    * @example
    * ```ts
@@ -76,8 +78,8 @@ export class Claim implements AsyncDisposable {
   }
 
   /**
-   * Releases it to the next client in the queue. Does nothing if it is lost. With `confirm`, it
-   * resolves only if the store confirms that it was held until then.
+   * Releases the lock or leadership to the next client in the queue. Does nothing if it is already
+   * lost. With `confirm`, it resolves only if the store confirms that it was held until then.
    *
    * @throws {ClaimLostError} with `confirm`, if it was lost
    *
@@ -97,7 +99,10 @@ export class Claim implements AsyncDisposable {
     }
   }
 
-  /** Releases it, for `await using`. Ignores a loss and an unreachable store. */
+  /**
+   * Releases the lock or leadership, for `await using`. Does not throw if it was lost or the store
+   * is unreachable.
+   */
   [Symbol.asyncDispose](): Promise<void> {
     return this.#hold.abandon();
   }

@@ -12,7 +12,7 @@ const EXPLANATIONS: Readonly<Record<ClaimLostError["kind"], string>> = {
 };
 
 /**
- * A lock, a leadership or a message of a queue that its holder has lost. Its `code` is
+ * The error for a lock, a leadership or a claimed queue message that its holder has lost. Its `code` is
  * `lease_not_found`. Its `outcome` is `unknown`, because the holder's work may have taken effect.
  *
  * ```ts

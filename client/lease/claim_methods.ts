@@ -15,15 +15,21 @@ export type ClaimMethods = Pick<
   "lock" | "tryLock" | "withLock" | "elect" | "elected" | "observe"
 >;
 
-/** The parts of a client that they use. */
+/** The parts of a client that its lock and election methods use. */
 export interface ClaimContext {
   readonly claims: ClaimStore;
   readonly watching: WatcherContext;
 }
 
-/** Creates the methods for the names that begin with a prefix. They take the names without it. */
+/**
+ * Creates the lock and election methods. They prepend `namePrefix`, which is that of a namespace or
+ * empty, to every name.
+ */
 export function claimMethods({ claims, watching }: ClaimContext, namePrefix: string): ClaimMethods {
-  /** Returns the prefix of a queue. It is encoded, so that no queue contains the keys of another. */
+  /**
+   * Returns the key prefix of a lock's or election's queue. The name is URL-encoded, so that no
+   * queue contains the keys of another.
+   */
   const queueOf = (kind: string, name: string) =>
     `${kind}${encodeURIComponent(namePrefix + name)}/`;
   return {

@@ -26,7 +26,7 @@ export interface ClaimStoreContext {
   readonly hasSockets: boolean;
 }
 
-/** The store as the locks and elections of one client see it. */
+/** The reads, writes and lease requests that the locks and elections of one client need. */
 export class ClaimStore {
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
@@ -85,7 +85,7 @@ export class ClaimStore {
     return txn.succeeded ? txn.revision : null;
   }
 
-  /** Deletes a key if it was created at `token`, and returns whether it was. */
+  /** Deletes a key only if its create revision is `token`. Returns whether it deleted the key. */
   async removePlace(
     { key, token }: { readonly key: string; readonly token: number },
     options: RequestOptions,

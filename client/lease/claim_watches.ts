@@ -1,4 +1,4 @@
-// Watches the keys that a client holds, with a bounded number of watches.
+// Watches the keys of the locks and leaderships that a client holds, with a bounded number of watches.
 //
 // The first keys get a watch each, which receives no events of other clients. Further keys share
 // one watch of all locks, or of all elections, if the client's token may read them.
@@ -8,12 +8,12 @@ import type { Entry } from "../txn/txn_operation.ts";
 import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
 import { ELECTIONS, LOCKS } from "./claim_keys.ts";
 
-/** A key and its holder. */
+/** The key of a held lock or leadership, with the callbacks that report changes to its holder. */
 export interface WatchedKey {
   readonly key: string;
   /** A revision at which the client held the key. */
   readonly revision: number;
-  /** Aborted when the hold ends. */
+  /** Aborted when the key is no longer held. */
   readonly signal: AbortSignal;
   /** Called with each later state of the key; undefined if it was deleted. */
   onChange(entry: Entry | undefined): void;
@@ -21,25 +21,29 @@ export interface WatchedKey {
   onGap(): void;
 }
 
-/** The options of {@linkcode ClaimWatches}. */
 export interface ClaimWatchesContext {
   readonly watch: (options: WatchOptions) => AsyncIterable<WatchEvent>;
   /** Whether watches share a WebSocket. Over HTTP each takes a connection. */
   readonly hasSockets: boolean;
 }
 
-/** The watch of all keys with a prefix. */
+/** One watch of all locks or of all elections, which many held keys share. */
 interface SharedWatch {
   readonly keys: Map<string, WatchedKey>;
   readonly ended: AbortController;
 }
 
-/** The number of keys that get a watch each before further ones share. */
+/**
+ * The number of held keys that each get their own watch, by transport. Further keys share one watch.
+ */
 const SINGLE_WATCHES = { http: 2, sockets: 32 };
-/** The same if none can share. A socket takes 1,024 watches, and the program needs its own. */
+/**
+ * The limit on individual watches if the store refuses the shared watch. A socket accepts 1,024
+ * watches, and the program needs some for itself.
+ */
 const SINGLE_WATCHES_MAX = 256;
 
-/** The watches of the held keys of one client. */
+/** Watches the keys of one client's held locks and leaderships, so that it notices a loss at once. */
 export class ClaimWatches {
   readonly #context: ClaimWatchesContext;
   readonly #shared = new Map<string, SharedWatch>();
@@ -51,7 +55,7 @@ export class ClaimWatches {
     this.#context = context;
   }
 
-  /** Watches a key until its hold ends. */
+  /** Watches a held key until its `signal` is aborted. */
   add(watched: WatchedKey): void {
     if (watched.signal.aborted) return;
     const prefix = watched.key.startsWith(LOCKS) ? LOCKS : ELECTIONS;

@@ -1,4 +1,4 @@
-// Keeps the first place in the queue of a lock or an election, and notices when it is gone.
+// Holds a lock or leadership: renews the lease of the first key in its queue, and notices a loss.
 //
 // A watch of the key reports a loss at once. A watch may hang at a node that has failed, so each
 // renewal of the lease also reads the key.
@@ -11,24 +11,27 @@ import type { ClaimStore } from "./claim_store.ts";
 import { inStoreOf, KeepAlive, type LeaseTerm } from "./keep_alive.ts";
 import type { LeaseContext } from "./lease.ts";
 
-/** A key that is the first in its queue. */
+/** A client's key that has reached the front of a lock's or election's queue, with its lease. */
 export interface FirstPlace {
   /** The name of what is held, such as `lock nightly`. */
   readonly what: string;
   readonly key: string;
-  /** The create revision of the key. */
+  /** The create revision of the key, which is the fencing token. */
   readonly token: number;
-  /** A revision at which the key was the first. */
+  /** A revision at which the key was at the front of its queue. */
   readonly revision: number;
   readonly term: LeaseTerm;
 }
 
-/** The time for which a key is held before it is watched, so that a short lock costs no watch. */
+/** The delay before a held key is watched, so that a briefly held lock costs no watch. */
 const WATCH_DELAY_MS = 50;
-/** The longest time that a holder spends to find out why its key is gone, in milliseconds. */
+/**
+ * The timeout in milliseconds of the request that checks, after a held key has vanished, whether
+ * its lease has ended too. The result only decides the kind of the error.
+ */
 const INQUIRY_MS_MAX = 100;
 
-/** The hold of one client on one key. */
+/** A lock or leadership that this client holds. Renews its lease, detects its loss, and releases it. */
 export class Hold {
   readonly key: string;
   readonly token: number;
@@ -56,14 +59,14 @@ export class Hold {
     signal.addEventListener("abort", cancel, { once: true });
   }
 
-  /** Aborted when the hold ends. */
+  /** Aborted when the lock or leadership is released or lost. */
   get signal(): AbortSignal {
-    // After a pause the caller runs before the timer that would end the hold.
+    // After the process was paused, the caller may run before the timer that would report the expiry.
     this.#keepAlive.endIfOverdue();
     return this.#keepAlive.signal;
   }
 
-  /** Gives up the key, and rejects unless it was held until then. */
+  /** Releases the lock or leadership. Rejects with a `ClaimLostError` if it was already lost. */
   release(options: RequestOptions): Promise<void> {
     // This comes first, because a listener of the signal may release it too.
     this.#keepAlive.end(new DOMException(`The ${this.#place.what} was released`, "AbortError"));
@@ -71,9 +74,10 @@ export class Hold {
     const { places } = this.#store;
     const { term, term: { id, storeLost } } = this.#place;
     const request = inStoreOf(term, options);
-    // A place with this id would be one in the next store.
+    // Do not track the lease in `places`: in the store that replaced ours, its id may be another
+    // client's.
     if (storeLost?.aborted) return this.#released = this.#release(request);
-    // A client that closes meanwhile abandons this request, and gives up its places instead.
+    // If the client closes meanwhile, that aborts this request. It then revokes the leases in `places`.
     places.add(id);
     return this.#released = this.#release(request).catch((error) => {
       if (!(error instanceof ClaimLostError)) this.#released = undefined;
@@ -81,7 +85,10 @@ export class Hold {
     }).finally(() => places.delete(id));
   }
 
-  /** Gives up the key if the store can be reached. Otherwise the lease expires. */
+  /**
+   * Releases the lock or leadership, and ignores failures of the store. The lease then expires by
+   * itself.
+   */
   async abandon(): Promise<void> {
     const { closed } = this.#lease;
     if (closed.aborted) return;
@@ -92,7 +99,10 @@ export class Hold {
     }
   }
 
-  /** Runs work and gives up the key. Returns the result only if the key was held until then. */
+  /**
+   * Runs work and then releases the lock. Returns the work's result only if the lock was held
+   * throughout.
+   */
   async releaseAfter<T>(work: () => T | Promise<T>): Promise<T> {
     let result: T;
     try {
@@ -105,7 +115,7 @@ export class Hold {
       await this.release({ timeoutMs: this.#place.term.ttl * 1_000 });
     } catch (error) {
       if (!(error instanceof KvError) || error instanceof ClaimLostError) throw error;
-      // The outcome of the release would pass for that of the callback.
+      // Wrap the error, or the caller would mistake the release's `outcome` for that of the callback.
       throw new ClaimLostError(this.#place.what, "unreachable", error);
     }
     return result;
@@ -125,7 +135,10 @@ export class Hold {
     throw new ClaimLostError(this.#place.what, wasOverwritten ? "overwritten" : kind);
   }
 
-  /** An overwritten key has left its lease, and would block the queue for good. */
+  /**
+   * Deletes the key if it may have been overwritten, and returns whether it did. An overwritten key
+   * is no longer attached to its lease, and would block the queue forever.
+   */
   async #removeOverwritten(options: RequestOptions): Promise<boolean> {
     const { reason } = this.#keepAlive.signal;
     // A process that was paused has seen nothing of what happened to its key.
@@ -164,7 +177,10 @@ export class Hold {
   }
 }
 
-/** Whether a write has taken a key from its lease. A new value with the same lease keeps the place. */
+/**
+ * Whether a write has detached a lock's key from its lease. A new value with the same lease does
+ * not count.
+ */
 export function isOverwritten(entry: Entry, { id }: LeaseTerm): boolean {
   return entry.modRevision !== entry.createRevision && entry.lease !== id;
 }

@@ -6,7 +6,7 @@ import type { RequestOptions } from "../request_options.ts";
 
 /** The functions of the client that renew and revoke a lease. */
 export interface LeaseContext extends KeepAliveContext {
-  /** Revokes it at the store. */
+  /** Sends the request that revokes the lease. */
   readonly revoke: (options: RequestOptions) => Promise<unknown>;
 }
 
@@ -29,9 +29,9 @@ export interface LeaseContext extends KeepAliveContext {
  * where that matters.
  */
 export class Lease implements AsyncDisposable {
-  /** Its id at the store. */
+  /** The id of the lease in the store. */
   readonly id: string;
-  /** Seconds that it lives after each renewal. */
+  /** The time to live in seconds, which each renewal restores. */
   readonly ttl: number;
   readonly #context: LeaseContext;
   readonly #keepAlive: KeepAlive;
@@ -68,7 +68,8 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * Revokes the lease, for `await using`. Ignores an unreachable store, where the lease expires.
+   * Revokes the lease, for `await using`. If the store is unreachable it does not throw, and the
+   * lease expires.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#context.closed.aborted) return;

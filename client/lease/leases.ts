@@ -13,7 +13,6 @@ import type { RequestOptions } from "../request_options.ts";
 import type { Requester } from "../request/requester.ts";
 import type { Timers } from "../time/timers.ts";
 
-/** The options of {@linkcode Leases}. */
 export interface LeasesContext {
   readonly requester: Requester;
   readonly onWait?: OnWait | undefined;
@@ -23,7 +22,7 @@ export interface LeasesContext {
   readonly closed: AbortSignal;
 }
 
-/** The leases of one client. */
+/** Grants, adopts, revokes and reads leases for one client. */
 export class Leases {
   readonly #context: LeasesContext;
 
@@ -64,7 +63,7 @@ export class Leases {
       closed,
       renew: (limit) =>
         this.#change("leaseKeepAlive", term.id, inStoreOf(term, limit)).catch((error) => {
-          // The renewal is repeated, and so no caller sees this failure.
+          // `KeepAlive` retries the renewal, so no caller would otherwise see this failure.
           if (error instanceof KvError && isRefusal(error)) onWait?.(error, Infinity);
           throw error;
         }),
@@ -73,8 +72,9 @@ export class Leases {
   }
 
   /**
-   * Revokes a lease, and returns the number of its keys; null if it had ended. It uses the session,
-   * so that a retry gets the response of the attempt that was applied.
+   * Revokes a lease, and returns the number of keys that this deleted; null if the lease had
+   * already ended. It is sent with an idempotency key, so that a retry gets the response of the
+   * attempt that was applied.
    */
   async revokeOnce(id: string, options: RequestOptions): Promise<number | null> {
     const revoked = this.#context.requester.write(callOf("leaseRevoke", { lease: id }), options);

@@ -19,21 +19,25 @@ import type { Value } from "../txn/value.ts";
 
 const TTL_SECONDS_DEFAULT = 15;
 /**
- * The time limit for leaving the queue, in milliseconds; after that the lease expires by itself.
+ * The timeout for revoking a lease when leaving a queue, in milliseconds. If that fails, the lease
+ * expires.
  */
 export const WITHDRAW_MS_MAX = 2_000;
 
-/** The request of a lock or a leadership. */
+/** The arguments of a call that acquires a lock or a leadership. */
 export interface ClaimRequest {
   /** The name of what is requested, such as `lock nightly`. */
   readonly what: string;
   readonly value: Value;
   readonly options: ClaimOptions;
-  /** Whether a callback runs for as long as it is held. */
+  /**
+   * Whether a callback runs while the lock is held, as with `withLock`. Closing the client then
+   * leaves the lock to expire.
+   */
   readonly isBusy?: boolean;
 }
 
-/** Takes the first place of an empty queue; returns null if the queue is not empty. */
+/** Acquires a lock without waiting. Returns null if the lock is held, or somebody is waiting for it. */
 export async function tryClaim(
   store: ClaimStore,
   prefix: string,
@@ -53,8 +57,8 @@ export async function tryClaim(
 }
 
 /**
- * Waits until the client is the first in the queue, even through outages. If it loses its position,
- * it joins the queue again.
+ * Acquires a lock or leadership: waits until the client is first in the queue, even through
+ * outages. If it loses its position, it joins the queue again.
  *
  * @throws {KvError} `timeout` if it was not the first in time, or a failure that is permanent
  * @throws The signal's reason
@@ -96,7 +100,7 @@ async function joinQueue(
   const { ttl = TTL_SECONDS_DEFAULT } = options;
   const term = await store.grant(ttl, { signal: waitLimit.signal, timeoutMs: Infinity });
   return await inPlace(store, { term, isBusy }, async (context) => {
-    // During an outage no time passes at the store, so a waiting client keeps its position.
+    // Leases do not expire during an outage, so a waiting client keeps its position.
     const waiting = new KeepAlive(term, context, { expiresLocally: false });
     const scope = new RequestScope(store.timers, Infinity, [waitLimit.signal, waiting.signal]);
     const request = { signal: scope.signal, timeoutMs: Infinity };
@@ -113,7 +117,10 @@ async function joinQueue(
   });
 }
 
-/** Keeps a place in a queue while `take` runs, and gives it up unless that returns a hold. */
+/**
+ * Runs `take`, which tries to acquire a lock with a lease, and tracks that lease in `places`
+ * meanwhile. Revokes the lease unless `take` returns a hold.
+ */
 async function inPlace<Taken extends Hold | null>(
   store: ClaimStore,
   { term, isBusy }: { readonly term: LeaseTerm; readonly isBusy: boolean },
@@ -138,7 +145,10 @@ async function inPlace<Taken extends Hold | null>(
   }
 }
 
-/** Adds the queue's prefix to a denial. A node names only a key, which differs in each attempt. */
+/**
+ * Adds advice to a `permission_denied` error, with the queue's prefix that the role needs. The
+ * node's own message names only a key, which differs in each attempt.
+ */
 function withNeededAccess(error: unknown, prefix: string): unknown {
   if (!(error instanceof KvError) || error.code !== "permission_denied") return error;
   const advice = "With a namespace role, use namespace() or the name NAMESPACE/NAME. " +
@@ -151,15 +161,15 @@ function keyOf(prefix: string, { id }: LeaseTerm): string {
 }
 
 /**
- * Whether to join the queue again: the lease has ended, it is unknown whether the key was written,
- * or the queue was compacted while it was read.
+ * Whether an error means that the client should join the queue again: its lease has ended, it is
+ * unknown whether its key was written, or the queue was compacted while it was read.
  */
 function isPositionLost(error: unknown): boolean {
   return error instanceof KvError &&
     ["lease_not_found", "session_expired", "compacted"].includes(error.code);
 }
 
-/** Returns the first entry of a queue. */
+/** Returns the entry with the lowest create revision, which holds the lock; null if there is none. */
 export function firstOf(entries: readonly Entry[]): Entry | null {
   return entries.reduce<Entry | null>(
     (first, each) => first === null || each.createRevision < first.createRevision ? each : first,
@@ -167,7 +177,7 @@ export function firstOf(entries: readonly Entry[]): Entry | null {
   );
 }
 
-/** Returns a revision at which the key of a lease is the first. */
+/** Waits until the client's key is first in the queue, and returns a revision at which it is. */
 async function untilFirst(
   store: ClaimStore,
   { prefix, term, request, waitLimit }: {
@@ -179,7 +189,8 @@ async function untilFirst(
 ): Promise<number> {
   const key = keyOf(prefix, term);
   for (;;) {
-    // A linearizable read. If the own key is missing, an empty queue before it means nothing.
+    // A linearizable read. Check that our own key still exists: without it, having no key ahead
+    // proves nothing.
     const { revision, entries } = await store.entries(prefix, request);
     const own = entries.find((each) => each.key === key);
     if (own === undefined) throw lostInQueue(key);
@@ -224,9 +235,9 @@ function timeoutOf(timeoutMs: number, { isBehind }: { readonly isBehind: boolean
   return new KvError(`Gave up after ${timeoutMs} ms: ${why}`, detail);
 }
 
-/** The end of a wait: the caller's signal or time limit. */
+/** Limits the wait for a lock. Its signal is aborted by the caller's signal, or at the timeout. */
 class WaitLimit {
-  /** Whether another client was before it. */
+  /** Whether another client was seen ahead in the queue. This chooses the message of the timeout. */
   isBehind = false;
   readonly #ended = new AbortController();
   readonly #scope: RequestScope;

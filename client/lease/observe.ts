@@ -5,16 +5,17 @@ import type { Entry } from "../txn/txn_operation.ts";
 import type { WatchEvent } from "../watch/watch_event.ts";
 import { firstOf } from "./mutex.ts";
 
-/** Returns the leader that the first entry of a queue stands for. */
+/** Converts the first entry of an election's queue into the leader's value and fencing token. */
 export function electedOf<T>(first: Entry | null): Elected<T> | null {
   return first === null ? null : { value: first.value as T, token: first.createRevision };
 }
 
 /**
- * Yields the leader of a queue whenever it or its value changes.
+ * Yields the leader of an election whenever the leader or its value changes.
  *
- * @param events A watch of the queue that begins with a reset, and has a bookmark after each
- *   revision. Between two deletions of one revision, the first candidate is one that never led.
+ * @param events A watch of the election's queue that begins with a reset, and has a bookmark after
+ *   each revision. The leader is determined only at resets and bookmarks: between two deletions of
+ *   one revision, the first candidate may be one that never led.
  */
 export async function* leadersOf<T>(
   events: AsyncIterable<WatchEvent>,

@@ -1,26 +1,30 @@
-// Tracks a client's places in the queues of locks and elections, so that the client can give them
-// up when it closes. A registration is tracked like a place that is still waiting.
+// Tracks the leases with which a client holds or waits for locks and elections, so that it can revoke
+// them when it closes. A registration's lease is tracked like that of a client that is still waiting.
 
 import type { Timers } from "../time/timers.ts";
 
-/** A place in a queue. */
+/** The client's position in the queue of one lock or election: either waiting or holding. */
 interface Place {
-  /** The time from which the client holds the lock; undefined while it waits. */
+  /** The time since which the client has held the lock; undefined while it waits. */
   readonly heldSinceMs?: number;
-  /** Whether a callback runs under the lock. */
+  /** Whether a `withLock` callback runs while the lock is held. */
   readonly isBusy?: boolean;
 }
 
-/** The options of {@linkcode Places}. */
 export interface PlacesContext {
   readonly timers: Timers;
-  /** Returns the last time at which the outcome of a write of this client was unknown. */
+  /**
+   * Returns the last time at which one of this client's writes ended with an unknown outcome, or
+   * `Infinity` while a write is pending.
+   */
   readonly doubtMs: () => number;
-  /** Revokes a lease, although the client is closed. */
+  /** Revokes a lease. It works even after the client is closed. */
   readonly revoke: (lease: string) => Promise<unknown>;
 }
 
-/** The places of one client, by their leases. */
+/**
+ * The locks and elections that one client holds or waits for, by lease id, to release when it closes.
+ */
 export class Places {
   readonly #context: PlacesContext;
   readonly #places = new Map<string, Place>();
@@ -29,30 +33,30 @@ export class Places {
     this.#context = context;
   }
 
-  /** Records that the client has joined a queue. */
+  /** Records that the client has joined a queue with this lease, and is waiting. */
   add(lease: string): void {
     this.#places.set(lease, {});
   }
 
-  /** Records that the client is the first, until the signal is aborted. */
+  /** Records that the client now holds the lock. The record is removed when the signal is aborted. */
   hold(lease: string, { signal, isBusy }: { signal: AbortSignal; isBusy: boolean }): void {
     this.#places.set(lease, { heldSinceMs: this.#context.timers.nowMs(), isBusy });
     signal.addEventListener("abort", () => this.delete(lease), { once: true });
   }
 
-  /** Whether a lease is that of a place. */
+  /** Whether this client uses a lease for a lock, an election or a registration. */
   has(lease: string): boolean {
     return this.#places.has(lease);
   }
 
-  /** Records that a place is gone. */
+  /** Stops tracking a lease, so that closing the client does not revoke it. */
   delete(lease: string): void {
     this.#places.delete(lease);
   }
 
   /**
-   * Calls `signalHolders`, then gives up the places. It leaves a lock to expire if work under it may
-   * still take effect: a callback that runs, or a write of unknown outcome.
+   * Calls `signalHolders`, and then revokes the tracked leases. A held lock is instead left to expire
+   * if work under it may still take effect: a running callback, or a write with an unknown outcome.
    */
   async releaseAfter(signalHolders: () => void): Promise<void> {
     const { doubtMs, revoke } = this.#context;

@@ -1,22 +1,29 @@
-// The values that a program has given to a registration. The newest counts, unless the store refuses it.
+// The values that a program has set on a registration. The newest is written, unless the store
+// refuses it.
 
 import { type Deferred, deferred } from "../time/deferred.ts";
 import { valueFields } from "../txn/value.ts";
 import { rawOf, RawValue } from "../wire/raw_json.ts";
 
-/** The value of one call. */
+/** A value that the program passed to `register` or `Registration.set`, and the state of its write. */
 export interface RegisteredValue {
-  /** A copy, which later changes by the program do not affect. */
+  /** A copy of the value, which later changes by the program do not affect. */
   readonly raw: RawValue;
-  /** Resolves when it has a result. */
+  /** Resolves when `result` is set. */
   readonly settled: Deferred;
-  /** A value counts as written if a newer one is. */
+  /**
+   * `written` once this value or a newer one is in the store, the error if the store refused it,
+   * and undefined until then.
+   */
   result: "written" | Error | undefined;
-  /** Whether its caller has stopped waiting. */
+  /** Whether the `set` call that added the value has stopped waiting for it. */
   isAbandoned: boolean;
 }
 
-/** The last value that the store has taken, or the first one, and those that wait behind it. */
+/**
+ * The values of one registration, oldest first: the last one that the store accepted (or the
+ * initial one), followed by the newer ones that are not written yet.
+ */
 export class RegisteredValues {
   #values: RegisteredValue[] = [];
 
@@ -24,7 +31,7 @@ export class RegisteredValues {
     this.add(first);
   }
 
-  /** The value to write. */
+  /** The most recently set value, which is the one to write. */
   get newest(): RegisteredValue {
     return this.#values.at(-1)!;
   }
@@ -33,19 +40,23 @@ export class RegisteredValues {
   add(value: unknown): RegisteredValue {
     const fields = valueFields(value);
     const raw = fields.value instanceof RawValue ? fields.value : rawOf(fields);
-    // An outage must not pile up values. The last abandoned one counts if the newer ones are refused.
+    // Drop values that nobody waits for, so that an outage does not pile them up. The last such
+    // value is kept, as the fallback if the newer ones are refused.
     while (this.#values[1]?.isAbandoned && this.#values[2]?.isAbandoned) this.#values.splice(1, 1);
     this.#values.push({ raw, settled: deferred(), result: undefined, isAbandoned: false });
     return this.newest;
   }
 
-  /** Records a write, and forgets the values before it. */
+  /** Records that a value is in the store. Older values count as written too, and are dropped. */
   onWritten(value: RegisteredValue): void {
     const end = Math.max(1, this.#values.indexOf(value) + 1);
     for (const each of this.#values.splice(0, end, value)) settle(each, "written");
   }
 
-  /** Forgets a value that the store has refused, unless there is no older one. Returns whether it did. */
+  /**
+   * Drops a value that the store has refused, unless there is no older value to fall back to.
+   * Returns whether it dropped it.
+   */
   maybeRefuse(value: RegisteredValue, refusal: Error): boolean {
     if (value === this.#values[0]) return false;
     this.#values = this.#values.filter((each) => each !== value);

@@ -15,9 +15,9 @@ import { WITHDRAW_MS_MAX } from "./mutex.ts";
 import type { Places } from "./places.ts";
 import { RegisteredValues } from "./registered_values.ts";
 
-/** Options of a registration. */
+/** The time to live of a registered key, and the limits of the wait for its first write. */
 export interface RegisterOptions {
-  /** The whole seconds for which the key outlasts a program that has died; 10 if not given. */
+  /** Whole seconds for which the key stays after the program has died; 10 if not given. */
   readonly ttl?: number;
   /**
    * The longest wait for the first write, in milliseconds; no limit if not given. The client then takes up
@@ -25,8 +25,8 @@ export interface RegisterOptions {
    */
   readonly timeoutMs?: number;
   /**
-   * Ends the wait for the first write, which then rejects with the signal's reason. It later closes the
-   * registration.
+   * Aborts the wait for the first write, which then rejects with the signal's reason. If it is
+   * aborted after that write, it closes the registration.
    */
   readonly signal?: AbortSignal;
 }
@@ -41,9 +41,12 @@ export interface RegistrationContext extends LifecycleContext {
 type Wanted = RegisterOptions & { readonly key: string; readonly value: unknown };
 
 const TTL_SECONDS_DEFAULT = 10;
-/** The least time for one renewal, with all its attempts. */
+/** The shortest timeout of one lease renewal, including its retries. */
 const RENEWAL_MS_MIN = 5_000;
-/** After a round of this length, the next one is no repetition, and needs no pause. */
+/**
+ * If a round of checking and watching the key lasted this long, the next round starts without a
+ * backoff.
+ */
 const STABLE_MS = 1_000;
 
 /**
@@ -60,11 +63,12 @@ const STABLE_MS = 1_000;
  * after the end of that lease, a restore, a deletion or an edit. It never changes a key that it did not
  * create: it reports such a key to `onError` of the client, and waits until the key is gone.
  *
- * It is no lock. A program that is cut off from the store does not learn that its key has expired. An edit
- * takes the key off the lease, so the key stays if the registration ends before it has undone that edit.
+ * A registration is not a lock: a program that is cut off from the store does not learn that its
+ * key has expired. An edit by somebody else detaches the key from the lease, so the key stays in
+ * the store if the registration ends before it has undone that edit.
  */
 export class Registration implements AsyncDisposable {
-  /** The key. */
+  /** The key that this registration keeps in the store. */
   readonly key: string;
   readonly #context: RegistrationContext;
   readonly #values: RegisteredValues;
@@ -72,17 +76,26 @@ export class Registration implements AsyncDisposable {
   readonly #lifecycle: Lifecycle;
   readonly #scope: RequestScope;
   readonly #keeping: Promise<void>;
-  /** Aborted when the newest value changes. That ends the watch of the round, and no write. */
+  /**
+   * Aborted when there is a new value to write. That ends the current round's watch, but aborts no
+   * write.
+   */
   #valueChanged = new AbortController();
   #lease: KeepAlive | null = null;
-  /** The generation of the store in which the lease is known to be its own. */
+  /**
+   * The store generation (`StoreChoice.generation`) in which the lease is known to belong to this
+   * registration.
+   */
   #generation = 0;
-  /** The last write of the key. It counts in the store that took it, and in a restored one. */
+  /**
+   * The revisions of this registration's last write of the key. They stay valid in a store that was
+   * restored from a backup, and are cleared if an empty store has replaced the old one.
+   */
   #written: Pick<StoredEntry, "createRevision" | "modRevision"> | null = null;
-  /** Whether a later write with the present lease may have been applied. */
+  /** Whether a write after `#written`, with the current lease, had an unknown outcome. */
   #mayHaveWritten = false;
 
-  /** Resolves once the key is in the store. */
+  /** Creates a registration, and resolves once its key is in the store. */
   static async open(context: RegistrationContext, wanted: Wanted): Promise<Registration> {
     checkKey(wanted.key);
     const registration = new Registration(context, wanted);
@@ -157,7 +170,10 @@ export class Registration implements AsyncDisposable {
     return this.close();
   }
 
-  /** Keeps the key until the end. Rejects only with a lasting failure before the first write. */
+  /**
+   * Keeps the key in the store until the registration ends. Rejects only for a permanent failure
+   * before the first write.
+   */
   async #keep(): Promise<void> {
     const { timers, random } = this.#context;
     const { signal } = this.#scope;
@@ -174,7 +190,8 @@ export class Registration implements AsyncDisposable {
           if (signal.aborted) return;
           this.#onFailure(error);
         }
-        // A lasting failure, or a fight with another writer, costs a constant.
+        // Back off after a short round, so that a lasting failure or a competing writer causes
+        // bounded load.
         if (timers.nowMs() - startMs >= STABLE_MS) attempts = 0;
         else await this.#scope.sleep(backoffMs(attempts, random())).catch(() => {});
       }
@@ -187,7 +204,7 @@ export class Registration implements AsyncDisposable {
   #onFailure(error: unknown): void {
     const known = error instanceof KvError ? error : null;
     if (known?.code === "lease_not_found") return this.#lease?.end(error);
-    // The next round reads the change that came first.
+    // Another write came first. The next round reads it.
     if (known?.code === "precondition_failed") return;
     if (!mayPass(error) && !this.#lifecycle.hasStarted) throw error;
     this.#report(error as Error);
@@ -198,7 +215,7 @@ export class Registration implements AsyncDisposable {
     this.#context.report(error);
   }
 
-  /** Returns the present lease, or a new one if the store has ended it. */
+  /** Returns the current lease, or grants a new one if there is none or it has ended. */
   async #liveLease(): Promise<KeepAlive> {
     const { leases, places, endpoints } = this.#context;
     const last = this.#lease;
@@ -217,17 +234,19 @@ export class Registration implements AsyncDisposable {
     // Without a time limit, a renewal would wait for one silent node for half of a usual lease.
     const timeoutMs = Math.max(RENEWAL_MS_MIN, term.ttl * 500);
     const renew: typeof context.renew = (options) => context.renew({ ...options, timeoutMs });
-    // During an outage no time passes at the store.
+    // Leases do not expire during an outage, so keep renewing until the store says otherwise.
     const lease = new KeepAlive(term, { ...context, renew }, { expiresLocally: false });
     places.add(term.id);
-    // At once, because the next store may give the id to another lease.
+    // Stop tracking an ended lease at once, because a replacement store may give its id to another
+    // lease.
     onAbort(lease.signal, () => places.delete(term.id));
     return this.#lease = lease;
   }
 
   /**
-   * Reads the key, corrects it, and waits until somebody else changes it, the program sets a value, or the
-   * lease ends. The next round reads it again, so a burst of changes costs one correction.
+   * One round of keeping the key: reads it, rewrites it if needed, and then waits until somebody
+   * else changes it, the program sets a value, or the lease ends. The next round reads it again, so
+   * a burst of changes costs one rewrite.
    */
   async #round(lease: KeepAlive): Promise<void> {
     const signals = [this.#scope.signal, lease.signal];
@@ -260,7 +279,8 @@ export class Registration implements AsyncDisposable {
     const isCreator = found !== null && found.createRevision === this.#written?.createRevision;
     // A restored store may have another lease with this id. Only the key shows that it is the same.
     const isUnproven = generation !== this.#generation && !(hasLease && isCreator);
-    // Stores without ids replace each other unnoticed. Another's key then shows that the lease is theirs.
+    // A store without an id can be replaced unnoticed. If a key that we did not create has our
+    // lease id, that id now belongs to somebody else.
     const isForeign = hasLease && !isCreator && !this.#mayHaveWritten;
     if (isUnproven || isForeign) throw unprovenError();
     this.#generation = generation;
@@ -268,7 +288,7 @@ export class Registration implements AsyncDisposable {
     const value = this.#values.newest;
     const isUnchanged = hasLease && found?.modRevision === this.#written?.modRevision;
     if (isUnchanged && value.result === "written") return;
-    // The lease also proves a write whose outcome was unknown.
+    // A key with our lease is ours, even if the write that created it had an unknown outcome.
     if (found !== null && !hasLease && !isCreator) {
       return this.#report(takenError(this.key, { isOwn: places.has(found.lease ?? "") }));
     }
@@ -295,7 +315,8 @@ export class Registration implements AsyncDisposable {
 
   async #revoke(): Promise<void> {
     const lease = this.#lease;
-    // A client that closes has ended the lease, and revokes it as one of its places.
+    // If the client is closing, it has stopped the renewals, and revokes the lease itself through
+    // `places`.
     if (lease === null || lease.signal.aborted) return;
     const { revoke } = this.#context.leases.contextOf(lease.term);
     await revoke({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => {});
@@ -303,7 +324,7 @@ export class Registration implements AsyncDisposable {
   }
 }
 
-/** Whether a later round may succeed without anybody's help. */
+/** Whether an error is transient, so that a later round may succeed without anybody's intervention. */
 function mayPass(error: unknown): boolean {
   if (!(error instanceof KvError)) return false;
   return error.retryable || error.outcome === "unknown" ||

@@ -8,7 +8,10 @@
 import { isDatabaseName } from "@raftkv/core/api";
 import { ELECTIONS, LOCKS } from "../lease/claim_keys.ts";
 
-/** Under these names are the databases, locks and elections of all namespaces. */
+/**
+ * Names that a namespace cannot have: the databases, locks and elections of all namespaces are
+ * stored under them.
+ */
 const RESERVED_NAMES = ["deno", "raftkv"];
 
 /**

@@ -10,20 +10,22 @@ import { KeyPrefix } from "../wire/key_prefix.ts";
 import type { WatchMessageEvent } from "../wire/watch_message.ts";
 import { namespacePrefix } from "./name.ts";
 
-/** The keys that a request names. */
+/** The fields with which a request selects a key or a range. */
 type Keys = Selection & { readonly key?: string };
 
-/** The operations of a transaction that name their keys as {@linkcode Keys}. */
+/**
+ * The transaction operations that a namespace supports. All select their keys with {@linkcode Keys}.
+ */
 const OPERATIONS: readonly string[] = ["get", "put", "delete", "range", "increment"];
 
-/** The translation for one namespace. */
+/** Adds a namespace's prefix to the keys of requests, and removes it from the keys of responses. */
 export class Translation {
   readonly prefix: KeyPrefix;
   readonly #name: string;
-  /** The first key after the namespace. */
+  /** The exclusive end of the namespace's key range. */
   readonly #end: string;
 
-  /** @throws {TypeError} if the name is not that of a namespace */
+  /** @throws {TypeError} if the name is not valid for a namespace */
   constructor(name: string) {
     this.prefix = new KeyPrefix(namespacePrefix(name));
     this.#name = name;
@@ -38,7 +40,10 @@ export class Translation {
     return this.prefix.add(key);
   }
 
-  /** Translates a request for a key or a range. One that names neither gets the whole namespace. */
+  /**
+   * Adds the prefix to a request's key or range. A request that has neither selects the whole
+   * namespace.
+   */
   fullRange<Request extends Keys>(request: Request): Request {
     const { key, start, end, prefix = namesKeys(request) ? undefined : "" } = request;
     if ([prefix, start, end].some((bound) => bound !== undefined && typeof bound !== "string")) {
@@ -58,7 +63,10 @@ export class Translation {
     };
   }
 
-  /** Translates a request that must name its keys, as a deletion must. `code` is that of a node's refusal. */
+  /**
+   * Like `fullRange`, but for requests that must select keys explicitly, such as deletions.
+   * Otherwise it throws a `KvError` with `code`, which is the code that a node would respond with.
+   */
   fullNamedRange<Request extends Keys>(request: Request, code: KvErrorCode): Request {
     if (namesKeys(request)) return this.fullRange(request);
     throw invalid(code, "Cannot select keys: None are named; for all keys, pass an empty prefix");
@@ -85,7 +93,10 @@ export class Translation {
       : { ...event, ...previous, key: prefix.remove(event.key) };
   }
 
-  /** Translates the message of a node's refusal. If that names a key, the key is its first quotation. */
+  /**
+   * Removes the prefix from the key in a node's error message. The key, if any, is the first quoted
+   * text.
+   */
   relativeMessage({ code, message }: Pick<KvError, "code" | "message">): string {
     const at = message.indexOf('"') + 1;
     const mayNameKey = code === "permission_denied" || code === "duplicate_key";

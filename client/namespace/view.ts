@@ -22,7 +22,7 @@ import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
 import { Translation } from "./translation.ts";
 
-/** The parts of a client that its views share. */
+/** The parts of a client that its namespace views share. */
 export interface ViewContext extends ClaimContext {
   readonly kv: Omit<ConnectedClient, "namespace">;
   readonly requester: Requester;

@@ -13,51 +13,68 @@ import type { KnownMember } from "./endpoint_table.ts";
 import { Questions } from "./questions.ts";
 import { StoreMonitor } from "./store_monitor.ts";
 
-/** The time that the first write waits for the cluster ids of the endpoints, in milliseconds. */
+/**
+ * The longest time that a write waits until the configured endpoints have reported their cluster
+ * ids, in milliseconds.
+ */
 const INTRODUCTION_MS_MAX = 500;
 /** The interval at which the client asks for the members. */
 const REFRESH_MS = 60_000;
-/** The interval while the leader's URL is not known, or the list is known to be old. */
+/**
+ * The interval of member requests while the leader's URL is unknown, or the member list is known to
+ * be outdated.
+ */
 const REFRESH_SOON_MS = 2_000;
-/** The interval at which the node of an HTTP stream is asked: just under that of its pings. */
+/**
+ * The interval of health checks at a node that serves a watch over HTTP. It is just under the
+ * interval of the watch's own pings.
+ */
 const STREAM_CHECK_MS = 4_500;
-/** The first of the doubling pauses while a node that has accepted a stream names no store. */
+/**
+ * The first pause between requests for the store id of a node that serves a watch but reports none.
+ * Later pauses double.
+ */
 const STORE_ID_PAUSE_MS_FIRST = 50;
 
-/** The options of a {@linkcode Discovery}. */
 export interface DiscoveryContext {
   readonly send: SendRequest;
   readonly timers: Timers;
   readonly endpoints: EndpointPicker;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
-  /** Whether to use members that were not given. */
+  /** Whether to discover and use members whose URLs were not passed to `connect`. */
   readonly isLearning: boolean;
   /** Whether the program may connect to a URL. */
   readonly mayReach: (url: string) => boolean;
 }
 
-/** Learns from the results of attempts, and asks the nodes for the rest. */
+/**
+ * Keeps the client's view of the cluster current. It records what the results of attempts show about
+ * each node, and sends background requests for the member list and for the health of the other nodes.
+ */
 export class Discovery {
   readonly #context: DiscoveryContext;
   readonly #questions: Questions;
   readonly #storeMonitor: StoreMonitor;
-  /** Called when each given endpoint has responded or failed. */
+  /** The callbacks of writes that wait until every configured endpoint has responded or failed. */
   readonly #waiting: (() => void)[] = [];
   #patientUntilMs: number | null = null;
   #startedMs: number | null = null;
   /**
-   * The results of the first pings, until the node of the first request has responded or failed. That node
-   * decides the client's store, and not the quickest.
+   * The results of the first pings, held back until the node of the first request has responded or
+   * failed. This lets that node, rather than the quickest, decide which store the client uses.
    */
   #held: [endpoint: string, result: AttemptResult][] | null = null;
   #lastMs = -Infinity;
   /** The last time at which a node of the client's store responded. */
   #heardMs = -Infinity;
   #streamCheckMs = -Infinity;
-  /** The log index of the newest member list that a node has named, and of the client's list. */
+  /**
+   * The log index of the newest member list that any node has reported (`named`), and of the list
+   * that the client has fetched (`learned`).
+   */
   #membersIndex = { named: -1, learned: -1 };
-  /** Ends the streams at each endpoint. */
+  /** For each endpoint, the controller that aborts all watches that it serves. */
   readonly #streams = new Map<string, AbortController>();
 
   constructor(context: DiscoveryContext) {
@@ -74,12 +91,12 @@ export class Discovery {
     });
   }
 
-  /** Aborted when the leases of the client have ended with its store. */
+  /** Aborted when an empty store replaces the client's store, which ends all of the client's leases. */
   get storeLost(): AbortSignal {
     return this.#storeMonitor.storeLost;
   }
 
-  /** Pings all other given endpoints at once, when the client sends its first request to one. */
+  /** Called for each attempt. At the client's very first one, pings all other configured endpoints. */
   onSending(endpoint: string): void {
     const { timers, endpoints } = this.#context;
     if (this.#startedMs !== null) return;
@@ -91,7 +108,10 @@ export class Discovery {
     }
   }
 
-  /** Records the result of an attempt, and sends the requests that are due. */
+  /**
+   * Records what an attempt's result shows about its node, and starts any background requests that
+   * are due.
+   */
   note(endpoint: string, result: AttemptResult): void {
     const { timers, endpoints } = this.#context;
     const { from } = result;
@@ -108,9 +128,10 @@ export class Discovery {
   }
 
   /**
-   * Records what a node says of itself, and sends the requests that are due.
+   * Records a node's identity and leader from its response, and starts any background requests that
+   * are due.
    *
-   * @returns Whether it belongs to the client's store.
+   * @returns Whether the node belongs to the client's store.
    */
   onResponse(endpoint: string, from: ResponseSource): boolean {
     const { timers, endpoints } = this.#context;
@@ -128,8 +149,8 @@ export class Discovery {
   }
 
   /**
-   * Returns the scope of a stream. It is aborted with `signal`, when the node proves to belong to another
-   * store, and when the client changes its store.
+   * Returns the scope of a watch at an endpoint. It is aborted with `signal`, when the node turns
+   * out to belong to another store, and when the client changes its store.
    */
   streamScope(endpoint: string, signal: AbortSignal): RequestScope {
     const left = this.#streams.get(endpoint) ?? new AbortController();
@@ -140,8 +161,9 @@ export class Discovery {
   }
 
   /**
-   * Asks a node a few times for the id of its store, if it lacks the one that the client knows. A new
-   * store draws its id just after it has begun to serve, and an HTTP stream does not announce it.
+   * Polls a node a few times for its store id, if the client knows an id and the node has reported
+   * none. A new store generates its id just after it has begun to serve, and a watch over HTTP does
+   * not announce it.
    */
   async askForStoreId(endpoint: string, stream: RequestScope): Promise<void> {
     const { endpoints } = this.#context;
@@ -154,9 +176,9 @@ export class Discovery {
   }
 
   /**
-   * Sends the requests that are due while a stream delivers messages.
+   * Called for each message of a watch. Starts any background requests that are due.
    *
-   * @param options `isAnnounced`: whether the node tells of new members by itself.
+   * @param options `isAnnounced`: whether the node announces membership changes on this connection.
    */
   onStreaming(endpoint: string, { isAnnounced }: { readonly isAnnounced: boolean }): void {
     const { timers, endpoints, isLearning } = this.#context;
@@ -171,7 +193,7 @@ export class Discovery {
     else if (isLearning || lacksId) void this.check(endpoint);
   }
 
-  /** Checks the endpoints that are new, or whose backoff is over. */
+  /** Probes the endpoints that are new, and those that have failed and whose backoff is over. */
   checkOthers(): void {
     const { timers, endpoints } = this.#context;
     this.#noteHeld();
@@ -183,7 +205,10 @@ export class Discovery {
     for (const go of this.#waiting.splice(0)) go();
   }
 
-  /** Waits a short time for the cluster ids of the given endpoints. */
+  /**
+   * Waits briefly until the configured endpoints have reported their cluster ids, so that a write
+   * is not sent while they might belong to different clusters.
+   */
   async introduce(scope: RequestScope): Promise<void> {
     const { timers, endpoints } = this.#context;
     if (endpoints.unasked.length === 0) return;
@@ -196,7 +221,10 @@ export class Discovery {
     );
   }
 
-  /** Asks all endpoints again and waits a short time, because a wrong one may have been corrected. */
+  /**
+   * Probes all endpoints again and waits briefly, because one that led to another store may have
+   * been corrected.
+   */
   async recheck(scope: RequestScope): Promise<void> {
     const asked = Promise.all(this.#context.endpoints.urls.map((endpoint) => this.check(endpoint)))
       .then(() => this.#storeMonitor.underWay);
@@ -204,9 +232,10 @@ export class Discovery {
   }
 
   /**
-   * Asks a node whether it is up, and for its store and leader. It uses the socket, if there is one.
+   * Asks a node whether it is up, and for its store and leader. It uses the node's WebSocket if one
+   * is open.
    *
-   * @returns Whether it has responded, as a member of the client's store.
+   * @returns Whether the node has responded, and belongs to the client's store.
    */
   async ping(endpoint: string): Promise<boolean> {
     this.#noteHeld();
@@ -214,12 +243,15 @@ export class Discovery {
     return this.#context.endpoints.responsiveUrls.includes(endpoint);
   }
 
-  /** Does the same over HTTP. Unlike an open socket, that shows where a proxy leads now. */
+  /**
+   * Sends a health request to a node over HTTP. Unlike a ping on an open socket, that shows which
+   * node a proxy leads to now.
+   */
   async check(endpoint: string): Promise<void> {
     await this.#questions.ask(endpoint, "health");
   }
 
-  /** Resolves when no request is in flight. */
+  /** Resolves when the background requests that are now in flight have ended. */
   async settled(): Promise<void> {
     await this.#questions.settled();
   }
@@ -227,14 +259,14 @@ export class Discovery {
   #noteHeld(): void {
     const held = this.#held;
     if (held === null) return;
-    // The first request may have been aborted long ago.
+    // Drop results that are stale: the first request may have been aborted long ago.
     if (this.#context.timers.nowMs() - this.#startedMs! > DIAL_MS_MAX) held.length = 0;
-    // `note` comes back here before it pings, and so asks no node whose result is still held.
+    // `note` calls this method again before it pings, and so pings no node whose result is still held.
     while (held.length > 0) this.note(...held.shift()!);
     this.#held = null;
   }
 
-  /** Forgets what the client has learned from its former store, and ends its streams there. */
+  /** Forgets the member list of the previous store, and ends all open watch streams. */
   #onStoreChanged(): void {
     this.#membersIndex = { named: -1, learned: -1 };
     this.#lastMs = -Infinity;
@@ -246,7 +278,10 @@ export class Discovery {
     this.#streams.delete(endpoint);
   }
 
-  /** @param index The log index of the node's member list; null if it is not known. */
+  /**
+   * Fetches the member list from a node, if it has a newer one or a refresh is due. `index` is the
+   * log index of the node's member list, or null if unknown.
+   */
   #learnFrom(endpoint: string, index: number | null): void {
     const { timers, endpoints, isLearning } = this.#context;
     if (!isLearning) return;
@@ -264,7 +299,7 @@ export class Discovery {
     const { endpoints, mayReach } = this.#context;
     const reachable = (members: readonly KnownMember[]) =>
       members.filter(({ url }) => mayReach(url));
-    // A response that is under way may precede the latest change.
+    // A request that is already in flight may return the list from before the latest change.
     const earlier = this.#questions.underWay(endpoint, "members");
     if (earlier !== undefined) await earlier;
     const result = await this.#questions.ask(endpoint, question);
@@ -276,7 +311,8 @@ export class Discovery {
     } else if (hasShape(body, OPERATIONS.status.response)) {
       endpoints.learnMembers(reachable(body.nodes), body.leaderId);
     }
-    // A client that goes straight to the leader would never see that its proxy leads elsewhere.
+    // Probe the proxies too. A client that goes straight to the leader would not notice that they
+    // lead elsewhere now.
     const { proxyUrls } = endpoints;
     if (!proxyUrls.includes(endpoint)) {
       for (const url of proxyUrls) void this.check(url);
@@ -285,7 +321,7 @@ export class Discovery {
   }
 }
 
-/** Whether a node has responded that it cannot serve a request now. */
+/** Whether a node has responded with a retryable error, so that it cannot serve the request now. */
 function isUnavailable(result: AttemptResult): boolean {
   return result.kind === "failure" && result.failure.kind === "responded" &&
     result.failure.retryable;

@@ -2,38 +2,51 @@
 
 import type { ResponseSource } from "../wire/response_source.ts";
 
-/** A member in the cluster's status. */
+/** The id and URL of a member, from the cluster's member list. */
 export interface KnownMember {
   readonly id: string;
   readonly url: string;
 }
 
-/** A base URL, and the last that the client has heard from it. */
+/** The base URL of a node, and what the client knows about that node's identity and health. */
 export interface Endpoint {
   readonly url: string;
-  /** Whether it was given to `connect`. */
+  /** Whether the URL was passed to `connect`, rather than discovered. */
   readonly isGiven: boolean;
   nodeId: string | null;
-  /** The last response that named its store, or else any; undefined if it has not responded yet. */
+  /**
+   * The node's identity from its last response that named a cluster, or else from its first
+   * response. Undefined if it has not responded yet.
+   */
   source: ResponseSource | undefined;
-  /** Whether it has ever responded for the client's store, or was given and listed as its member. */
+  /**
+   * Whether the endpoint has ever responded as a node of the client's store, or is a configured URL
+   * that appeared in that store's member list.
+   */
   wasMember: boolean;
-  /** Whether its last attempt got a response that names a store, whichever it is. */
+  /** Whether the last attempt got a response that named a cluster, even one other than the client's. */
   isUp: boolean;
-  /** The number of attempts since the last response of the client's store. */
+  /**
+   * The number of failed attempts since the endpoint last responded as a node of the client's store.
+   */
   failures: number;
-  /** Not used before this time, unless no other endpoint is left. */
+  /**
+   * The end of the backoff after a failure. The endpoint is not used before then, unless no other
+   * is left.
+   */
   backoffUntilMs: number;
 }
 
-/** The given and the learned endpoints. */
+/** All endpoints that a client knows: those passed to `connect`, and those that it has discovered. */
 export class EndpointTable {
-  /** The given ones come first. */
+  /** All endpoints, with the configured ones first. */
   all: readonly Endpoint[] = [];
   /** The members of the client's store, with their own URLs. */
   members: readonly KnownMember[] = [];
 
-  /** The given URLs if none of them is that of a member, as behind a proxy; else none. */
+  /**
+   * The configured URLs if none of them is a member's own URL, so that they may be proxies; else empty.
+   */
   get proxyUrls(): readonly string[] {
     const given = this.all.filter(({ isGiven }) => isGiven).map(({ url }) => url);
     return this.members.some(({ url }) => given.includes(url)) ? [] : given;
@@ -62,7 +75,10 @@ export class EndpointTable {
   }
 }
 
-/** Whether the last attempt at an endpoint got a response of the client's store. */
+/**
+ * Whether an endpoint has had no failure since it last responded. This is also true before its
+ * first attempt.
+ */
 export function isResponsive({ failures }: Endpoint): boolean {
   return failures === 0;
 }

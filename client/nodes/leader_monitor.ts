@@ -5,22 +5,26 @@ import type { Discovery } from "./discovery.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
 import type { Timers } from "../time/timers.ts";
 
-/** The silence after which the other nodes are asked. They elect nobody sooner. */
+/**
+ * How long the leader must be silent before the other nodes are pinged. They elect no new leader
+ * sooner.
+ */
 const SILENCE_MS_MIN = 550;
-/** The growth of the silence from one question to the next. */
+/** The factor by which the leader's silence must grow before the other nodes are pinged again. */
 const SILENCE_GROWTH = 1.25;
 
-/** The options of a {@linkcode LeaderMonitor}. */
 export interface LeaderMonitorContext {
   readonly timers: Timers;
   readonly endpoints: EndpointPicker;
   readonly discovery: Discovery;
 }
 
-/** An attempt that another one may join. */
+/**
+ * An attempt that may be hedged, and that wants to know when the leader that it waits for is replaced.
+ */
 export interface MonitoredAttempt {
   readonly endpoint: string;
-  /** Called when another node names a new leader. */
+  /** Called when another node reports a new leader. */
   readonly onLeaderReplaced: () => void;
 }
 
@@ -29,12 +33,14 @@ interface Waiting {
   readonly endpoint: string;
   readonly leaderId: string;
   readonly attempts: Set<MonitoredAttempt>;
-  /** The time of its last response, or of the first attempt. */
+  /** The time of the leader's last response, or else the start of the first waiting attempt. */
   heardMs: number;
   cancel?: () => void;
 }
 
-/** Watches the attempts that go to a leader. */
+/**
+ * Notices when a leader that attempts are waiting for is silent and has been replaced, and tells them.
+ */
 export class LeaderMonitor {
   readonly #context: LeaderMonitorContext;
   readonly #waiting = new Map<string, Waiting>();
@@ -43,7 +49,7 @@ export class LeaderMonitor {
     this.#context = context;
   }
 
-  /** Records the start of an attempt that may be repeated. */
+  /** Starts to monitor an attempt that may be hedged, if it goes to the current leader. */
   onSent(attempt: MonitoredAttempt): void {
     const { endpoint } = attempt;
     const { timers, endpoints: { leaderId, leaderUrl } } = this.#context;

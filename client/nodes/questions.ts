@@ -1,4 +1,4 @@
-// The requests that a client sends to a node on its own behalf.
+// Probes: the background requests for health, members and quorum that a client sends on its own behalf.
 
 import type { Attempt, AttemptResult, SendRequest } from "../connection/attempt.ts";
 import { PATIENCE_MS } from "../connection/limits.ts";
@@ -15,17 +15,16 @@ const QUESTIONS = {
 
 type Question = Pick<Attempt, "operation" | "mayPing">;
 
-/** The options of {@linkcode Questions}. */
 export interface QuestionsContext {
   readonly send: SendRequest;
   readonly timers: Timers;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
-  /** Called with the result of each question for a node's health. */
+  /** Called with the result of each `health` or `ping` probe. */
   readonly onHealth: (endpoint: string, result: AttemptResult) => void;
 }
 
-/** Sends one question of a kind to each endpoint at a time. */
+/** Sends the client's background probes, with at most one of each kind in flight per endpoint. */
 export class Questions {
   readonly #context: QuestionsContext;
   readonly #underWay = new Map<string, Promise<AttemptResult | null>>();
@@ -34,7 +33,9 @@ export class Questions {
     this.#context = context;
   }
 
-  /** Asks a question, or joins the one under way. Resolves to null if the client is closed. */
+  /**
+   * Sends a probe, or joins the same one if it is in flight. Resolves to null if the client is closed.
+   */
   ask(endpoint: string, question: keyof typeof QUESTIONS): Promise<AttemptResult | null> {
     const asking = this.underWay(endpoint, question) ??
       this.#send(endpoint, QUESTIONS[question]).then((result) => {
@@ -48,7 +49,7 @@ export class Questions {
     return asking;
   }
 
-  /** Returns the result of a question that has been asked and has not ended. */
+  /** Returns the pending result of a probe that is in flight; undefined if there is none. */
   underWay(
     endpoint: string,
     question: keyof typeof QUESTIONS,
@@ -56,7 +57,7 @@ export class Questions {
     return this.#underWay.get(`${question} ${endpoint}`);
   }
 
-  /** Resolves when no question is under way. */
+  /** Resolves when the probes that are now in flight have ended. */
   async settled(): Promise<void> {
     await Promise.all(this.#underWay.values());
   }

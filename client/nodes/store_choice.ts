@@ -13,27 +13,33 @@ import {
 import type { ResponseSource } from "../wire/response_source.ts";
 import { type Endpoint, type EndpointTable, hasResponded } from "./endpoint_table.ts";
 
-/** The response of a node to the question whether the client's store still has a quorum. */
+/**
+ * What a probe found out about one node: its store, and whether a linearizable read there failed
+ * for lack of a quorum.
+ */
 export interface QuorumReport {
   readonly url: string;
   readonly source: ResponseSource;
   readonly lacksQuorum: boolean;
 }
 
-/** The store of a client, and the endpoints that belong to others. */
+/** Decides which store the client uses, and which endpoints belong to other stores. */
 export class StoreChoice {
   readonly #table: EndpointTable;
   #store: StoreIdentity = {};
   #formerStore: StoreIdentity | null = null;
   #generation = 0;
-  /** Whether the client's store has confirmed a quorum since the given endpoints have left it. */
+  /**
+   * Whether the client's store has confirmed a quorum although the configured proxies now lead to
+   * another cluster. It is then unclear which of the two the program means.
+   */
   #hasOutlivedSwitch = false;
 
   constructor(table: EndpointTable) {
     this.#table = table;
   }
 
-  /** The store that the client uses: the first that has responded, until another replaces it. */
+  /** The store that the client uses: the first that responded, until another store replaces it. */
   get current(): StoreIdentity {
     return this.#store;
   }
@@ -43,29 +49,37 @@ export class StoreChoice {
     return this.#generation;
   }
 
-  /** Whether another store responds at the URL of a member. */
+  /** Whether another store responds at a URL that used to be a member of the client's store. */
   get mayBeReplaced(): boolean {
     return this.#table.all.some((each) => each.isUp && each.wasMember && this.isForeign(each));
   }
 
-  /** Whether the node at a URL has last named another store than the client's. */
+  /** Whether the node at a URL last reported a different store than the client's. */
   isOfOtherStore(url: string): boolean {
     return this.foreignSourceOf(url) !== undefined;
   }
 
-  /** Returns what the node at a URL has last said of itself, if it belongs to another store. */
+  /**
+   * Returns the identity that the node at a URL last reported, if it belongs to another store; else
+   * undefined.
+   */
   foreignSourceOf(url: string): ResponseSource | undefined {
     const endpoint = this.#table.find(url);
     return endpoint !== undefined && this.isForeign(endpoint) ? endpoint.source : undefined;
   }
 
-  /** Whether the node at a URL names no store although its release would, if it had an id. */
+  /**
+   * Whether the node at a URL reported no store id, although its release is new enough to report one.
+   */
   lacksStoreId(url: string): boolean {
     const { storeId = null, membersIndex = null } = this.#table.find(url)?.source ?? {};
     return storeId === null && membersIndex !== null;
   }
 
-  /** Describes two endpoints of which the client cannot tell which is meant; null if there are none. */
+  /**
+   * A message that describes two endpoints of different stores, if the client cannot tell which of
+   * them the program means; else null.
+   */
   get split(): string | null {
     const rival = this.#table.all.find((each) => this.#isRival(each));
     const store = rival?.source;
@@ -77,13 +91,16 @@ export class StoreChoice {
       `${b.url} to ${describeStore(b.source, a.source)}. ${this.#adviceOn([a, b])}`;
   }
 
-  /** Whether a split may pass: the store is being replaced, or a silent node may return in another. */
+  /**
+   * Whether a conflict between stores (`split`) may resolve by itself: the store is being replaced,
+   * or a silent node may come back as a member of another store.
+   */
   get isSplitInDoubt(): boolean {
     return this.mayBeReplaced ||
       this.#table.all.some((each) => each.isGiven && each.source?.clusterId && !each.isUp);
   }
 
-  /** Whether an endpoint has last named another store than the client's. */
+  /** Whether an endpoint last reported a different store than the client's. */
   isForeign({ source }: Endpoint): boolean {
     return source !== undefined && isOtherStore(this.#store, source);
   }
@@ -91,7 +108,7 @@ export class StoreChoice {
   /**
    * Records the store that a response names.
    *
-   * @returns Whether it is the client's.
+   * @returns Whether the response is from the client's store.
    */
   onResponse(endpoint: Endpoint, source: ResponseSource): boolean {
     const { clusterId = null, storeId = null } = source;
@@ -101,7 +118,8 @@ export class StoreChoice {
     if (this.isForeign(endpoint)) return false;
     if (clusterId !== null) endpoint.wasMember = true;
     if (endpoint.isGiven) this.#hasOutlivedSwitch = false;
-    // From here, a learned URL may lead to any cluster.
+    // Only a configured endpoint decides the cluster. From this machine, a discovered URL may lead
+    // to any.
     if (endpoint.isGiven || this.#store.clusterId) {
       this.#store = {
         clusterId: this.#store.clusterId ?? clusterId,
@@ -133,7 +151,7 @@ export class StoreChoice {
       this.#table.proxyUrls.length > 0;
   }
 
-  /** Says which of two endpoints has a store with a quorum, and what the operator can do. */
+  /** Returns the advice in the message of `split`: which of two stores has a quorum, and what to do. */
   #adviceOn(pair: readonly Endpoint[]): string {
     const serving = pair.filter(({ source }) => this.#knowsLeaderOf(source!));
     const idle = pair.find((each) => !serving.includes(each));
@@ -144,7 +162,10 @@ export class StoreChoice {
     return `${facts} the nodes of the store that you do not want, or correct the endpoints`;
   }
 
-  /** Whether a node of a store has last named a leader. A leader without a quorum steps down. */
+  /**
+   * Whether a node of a store last reported a leader. That implies a quorum, since a leader without
+   * one steps down.
+   */
   #knowsLeaderOf(store: StoreIdentity): boolean {
     return this.#table.all.some(({ isUp, source }) =>
       isUp && source!.leaderId !== null && !isOtherStore(store, source!)
@@ -152,9 +173,9 @@ export class StoreChoice {
   }
 
   /**
-   * Whether an endpoint has another store that the program may mean: it was given and has never had
-   * the client's store, it is a proxy that has left that store while it serves, or the store that the
-   * client has left serves there again.
+   * Whether an endpoint leads to another store that the program may have meant. That is so if it was
+   * configured and has never belonged to the client's store, if it is a proxy that has switched away
+   * while the client's store still works, or if the client's previous store is serving there again.
    */
   #isRival(endpoint: Endpoint): boolean {
     const { source, isGiven, wasMember, isUp } = endpoint;

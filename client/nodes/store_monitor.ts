@@ -8,7 +8,6 @@ import type { EndpointPicker } from "./endpoint_picker.ts";
 import type { Questions } from "./questions.ts";
 import type { QuorumReport } from "./store_choice.ts";
 
-/** The options of a {@linkcode StoreMonitor}. */
 export interface StoreMonitorContext {
   readonly endpoints: EndpointPicker;
   readonly questions: Questions;
@@ -16,11 +15,16 @@ export interface StoreMonitorContext {
   readonly closed: AbortSignal;
   /** Called when the client has changed its store. */
   readonly onChanged: () => void;
-  /** Records what a node says of itself, and returns whether it belongs to the client's store. */
+  /**
+   * Records a node's identity from its response, and returns whether it belongs to the client's store.
+   */
   readonly onResponse: (endpoint: string, from: ResponseSource) => boolean;
 }
 
-/** Asks all nodes for their stores and quorums, one review at a time. */
+/**
+ * Checks whether the client's store was replaced, by asking all nodes for their store and quorum.
+ * Only one check runs at a time.
+ */
 export class StoreMonitor {
   readonly #context: StoreMonitorContext;
   #review: Promise<void> | null = null;
@@ -30,17 +34,19 @@ export class StoreMonitor {
     this.#context = context;
   }
 
-  /** Aborted when the client next changes to a store that began empty, which reuses the ids of leases. */
+  /**
+   * Aborted when the client next switches to a store that began empty. Such a store reuses lease ids.
+   */
   get storeLost(): AbortSignal {
     return this.#storeLost.signal;
   }
 
-  /** Resolves when the present review has ended; null if there is none. */
+  /** Resolves when the running check has ended; null if none is running. */
   get underWay(): Promise<void> | null {
     return this.#review;
   }
 
-  /** Starts a review, if another store has a member's URL. */
+  /** Starts a check if another store responds at a member's URL, unless a check is already running. */
   review(): void {
     if (this.#review !== null || !this.#context.endpoints.stores.mayBeReplaced) return;
     this.#review = this.#followSuccessor().finally(() => this.#review = null);
@@ -58,7 +64,7 @@ export class StoreMonitor {
       urls = endpoints.urls.filter((url) => !asked.has(url));
     }
     const former = endpoints.stores.current;
-    // The questions of a closed client end without a response.
+    // The probes of a closed client end without a response, which proves nothing.
     if (closed.aborted || !endpoints.maybeChangeStore(reports)) return;
     onChanged();
     const served = reports.filter(({ url, source }) => onResponse(url, source));
@@ -73,7 +79,10 @@ export class StoreMonitor {
     lost.abort(new KvError("The lease has ended: Its store was replaced", detail));
   }
 
-  /** Asks a node for its store, and one of the client's store for a linearizable read. */
+  /**
+   * Asks a node for its store. If that is the client's, also tests its quorum with a linearizable
+   * read. Returns null if no node responded.
+   */
   async #reportOf(url: string): Promise<QuorumReport | null> {
     const { endpoints, questions } = this.#context;
     const { from = null } = await questions.ask(url, "health") ?? {};
@@ -87,7 +96,10 @@ export class StoreMonitor {
   }
 }
 
-/** Whether a linearizable read shows that its node has no quorum. A refusal of the caller does not. */
+/**
+ * Whether a linearizable read failed in a way that shows that its node has no quorum. An error
+ * about the caller, such as a refused token, or about overload does not show that.
+ */
 function showsNoQuorum(read: AttemptResult): boolean {
   if (read.kind === "success") return false;
   const { failure } = read;

@@ -1,5 +1,5 @@
-// Chooses the failure that explains why a request timed out. That of the last attempt often does not:
-// the attempt may have had too little time left.
+// Chooses the failure that best explains why a request timed out. The last failure often does not,
+// since the last attempt may have had too little time left.
 
 import type { Outcome } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
@@ -11,18 +11,21 @@ interface FailedAttempt {
   readonly failure: AttemptFailure;
 }
 
-/** A wait after which silence says something about a node. */
+/**
+ * The shortest wait without a response that is worth reporting. A shorter one says nothing about
+ * the node.
+ */
 const SILENT_MS_MIN = 500;
 
-/** The failures of one request. */
+/** Collects the failed attempts of one request, to explain its error. */
 export class FailedAttempts {
   #last: FailedAttempt | undefined;
-  /** The failure that says most about the reason, apart from silence. */
+  /** The failure that best explains the problem, not counting attempts that only got no response. */
   #mostInformative: FailedAttempt | undefined;
   /** The endpoints that did not respond at their last attempt. */
   #silent: readonly string[] = [];
 
-  /** Records the failure of the next attempt. */
+  /** Records a failed attempt. */
   add(endpoint: string, failure: AttemptFailure): void {
     const attempt = { endpoint, failure };
     const silentMs = "silentMs" in failure ? failure.silentMs : undefined;
@@ -33,14 +36,17 @@ export class FailedAttempts {
     else if (explainsMore(attempt, this.#mostInformative)) this.#mostInformative = attempt;
   }
 
-  /** Returns the message of the last failure, with the reason that a node gave earlier if that says more. */
+  /**
+   * Returns the message of the last failure. Appends a node's earlier error response if that
+   * explains more.
+   */
   explain(last: AttemptFailure): string {
     const { endpoint, failure = last } = this.#mostInformative ?? {};
     if (failure === last || failure.kind !== "responded") return last.message;
     return `${last.message} (an earlier response from ${endpoint}: ${failure.message})`;
   }
 
-  /** Returns the end of the sentence "Gave up after …". */
+  /** Describes the failures, as the end of the error message "Gave up after …". */
   describe(): string {
     const others = this.#silent.filter((each) => each !== this.#mostInformative?.endpoint);
     const silent = `no response from ${others.join(", ")}`;
@@ -63,7 +69,7 @@ export function errorOf(failure: AttemptFailure, outcome: Outcome): KvError {
   return new KvError(message, { code: failure.code, retryable: failure.retryable, outcome });
 }
 
-/** Returns the error of a request whose time is over. */
+/** Creates the error of a request that has timed out. */
 export function timeoutOf(
   { timeoutMs }: { readonly timeoutMs: number },
   { attempts, failures }: { readonly attempts: number; readonly failures: FailedAttempts },
@@ -78,12 +84,16 @@ export function timeoutOf(
 
 /** Returns the error of a request whose endpoints belong to different clusters. */
 export function splitErrorOf({ split, isSplitInDoubt }: StoreChoice, outcome: Outcome): KvError {
-  // The members of a restored cluster return one by one.
+  // The members of a restored cluster come back one by one, so the conflict may be temporary.
   const detail = { code: "different_clusters", retryable: isSplitInDoubt, outcome } as const;
   return new KvError(`The endpoints belong to different clusters: ${split}`, detail);
 }
 
-/** Whether a failure says at least as much as an earlier one. A node's reason holds while the node is up. */
+/**
+ * Whether a new failure explains a timeout at least as well as an earlier one. An error response
+ * other than `timeout` stays the best explanation until another such response arrives, or until the
+ * same endpoint refuses a connection or gives an unrecognized response.
+ */
 function explainsMore(
   { endpoint, failure }: FailedAttempt,
   earlier: FailedAttempt | undefined,
@@ -93,7 +103,10 @@ function explainsMore(
   return failure.kind === "responded" ? failure.code !== "timeout" : endpoint === earlier.endpoint;
 }
 
-/** Names the flag that a web page may need: browsers report a refused origin as a network error. */
+/**
+ * In a web page, returns a hint about `--cors-origin` for an error message, since browsers report a
+ * refused origin as a network error. Otherwise returns an empty string.
+ */
 function corsHint(endpoint: string | undefined): string {
   const origin = (globalThis as { location?: { origin: string } }).location?.origin;
   return origin === undefined || `${endpoint}/`.startsWith(`${origin}/`)

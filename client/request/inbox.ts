@@ -3,7 +3,10 @@
 import type { RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 
-/** Queues events for a single reader. An alarm adds `due`, or `deadline` if the request ends before it. */
+/**
+ * The event queue of one request, with a single reader and one timer (the alarm). When the alarm
+ * fires it adds the event `due`, or `deadline` if the request times out first.
+ */
 export class Inbox<Event> {
   readonly #timers: Timers;
   readonly #scope: RequestScope;
@@ -34,14 +37,14 @@ export class Inbox<Event> {
     );
   }
 
-  /** Cancels the alarm, even if it has rung and was not taken yet. */
+  /** Cancels the alarm, and removes its `due` event if that is still in the queue. */
   cancelAlarm(): void {
     this.#cancelAlarm();
     const index = this.#events.indexOf("due");
     if (index >= 0) this.#events.splice(index, 1);
   }
 
-  /** Ends the reading, and passes on all events that have come or are still to come. */
+  /** Stops queueing. Passes all unread events, and any that arrive later, to `onUnread`. */
   close(onUnread: (event: Event) => void): void {
     this.cancelAlarm();
     this.#onUnread = onUnread;

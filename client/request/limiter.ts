@@ -4,27 +4,29 @@ import { KvError, withCause } from "../kv_error.ts";
 import { onAbort } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 
-/** The options of a {@linkcode Limiter}. */
 export interface LimiterOptions {
   readonly timers: Timers;
   /** The number of calls that run at a time. */
   readonly slots: number;
   /** The time after which a call that still runs gives its slot to the next; never if not given. */
   readonly holdMsMax?: number;
-  /** Returns the reason why the running calls do not end, if it is known. */
+  /** Returns the reason why the running calls are stuck, if known, for the message of a timeout. */
   readonly obstacle?: () => Error | undefined;
-  /** The limiter in which its running calls wait again. A success there restarts the timeouts here. */
+  /**
+   * A second limiter that calls must pass after this one. Its successes restart the timeouts of the
+   * calls that wait here.
+   */
   readonly next?: Limiter | undefined;
 }
 
-/** The end of a call's wait. */
+/** The timeout and abort signal that limit a call's wait for a slot. */
 export interface WaitOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
 interface Waiter {
-  /** Gives it a slot. */
+  /** Gives the waiting call a slot. */
   readonly admit: () => void;
   previous: Waiter | undefined;
   next?: Waiter | undefined;
@@ -38,7 +40,7 @@ interface Waiter {
 export class Limiter {
   readonly #options: LimiterOptions;
   #running = 0;
-  /** The calls that have a slot, and begin their work in a later microtask. */
+  /** The number of calls that have a slot, but begin their work only in a later microtask. */
   #starting = 0;
   #successMs = -Infinity;
   #first: Waiter | undefined;
@@ -84,7 +86,10 @@ export class Limiter {
     }
   }
 
-  /** Counts a call that begins soon. Until then, no later call may begin at once. */
+  /**
+   * Counts a call that will begin in a later microtask, so that no later call overtakes it. Returns
+   * `timeoutMs`.
+   */
   #start(timeoutMs: number): number {
     this.#starting++;
     return timeoutMs;

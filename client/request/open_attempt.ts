@@ -12,25 +12,27 @@ import { discard } from "../connection/http.ts";
 import type { MonitoredAttempt } from "../nodes/leader_monitor.ts";
 import type { Call } from "../wire/operation.ts";
 
-/** An attempt whose result the request has not taken yet. */
+/** An attempt that was started, and whose result the request has not handled yet. */
 export interface OpenAttempt extends MonitoredAttempt {
-  /** The age of the request at its start. */
+  /** The time from the start of the request to the start of this attempt. */
   readonly startMs: number;
-  /** The client's token at its start. */
+  /** The client's access token when the attempt started. */
   readonly token: string | undefined;
   readonly ending: AbortController;
-  /** Whether its hedging delay has passed, or its leader was replaced. */
+  /** Whether the attempt's hedging delay has passed, or the leader that it went to was replaced. */
   isOverdue: boolean;
-  /** Whether its node has answered the last ping since it became overdue. */
+  /** Whether the attempt's node responded to the last ping since the attempt became overdue. */
   isNodeUp: boolean;
-  /** Whether its connection has shown signs of life. Only a socket does. */
+  /**
+   * Whether the attempt's WebSocket has received any message since it was sent. Always false over HTTP.
+   */
   isHeard: () => boolean;
 }
 
 /**
- * Returns which of two overdue attempts a third may replace. The older one is probably closer to
- * its response, so it stays unless its node is silent or has no leader. The newer one stays too if
- * its connection shows signs of life and its node has a leader.
+ * Returns which of two overdue attempts a third may replace. The older attempt is probably closer
+ * to its response, so it stays unless its node is silent or has no leader. The newer one stays too
+ * if its socket has received messages and its node has a leader.
  */
 export function replaceableOf(
   [older, newer]: readonly OpenAttempt[],
@@ -41,14 +43,17 @@ export function replaceableOf(
   return newer.isHeard() && !lacksLeader(newer.endpoint) ? undefined : newer;
 }
 
-/** The result of an attempt, after the checks of its store and its shape. */
+/**
+ * The result of an attempt, after checking that it comes from the client's store and has the
+ * expected shape.
+ */
 export type CheckedResult<T> =
   | { readonly kind: "success"; readonly response: T }
   | { readonly kind: "failure"; readonly failure: AttemptFailure };
 
 /**
- * The failure of a session whose store was replaced. The new store may give its id to another
- * client.
+ * The failure of a write whose session was opened in a store that has since been replaced. The new
+ * store may give the same session id to another client.
  */
 export const STORE_REPLACED: AttemptFailure = {
   kind: "responded",

@@ -5,9 +5,15 @@ import type { AttemptFailure } from "../connection/attempt.ts";
 import { KvError } from "../kv_error.ts";
 import type { Timers } from "../time/timers.ts";
 
-/** The client reports no shorter wait, so that an ordinary failover stays quiet. */
+/**
+ * A call must have waited this long before its cause is reported, so that a normal failover reports
+ * nothing.
+ */
 export const QUIET_MS = 3_000;
-/** A cause that has not recurred for this time is over. It exceeds the pauses of every retry. */
+/**
+ * A cause that has not recurred for this time is forgotten, and is reported again if it returns.
+ * This is longer than any pause between retries.
+ */
 const FORGET_MS = 60_000;
 
 /** The error messages of Deno and Node when HTTPS reaches a port without TLS. */
@@ -16,19 +22,27 @@ const NOT_TLS = /InvalidContentType|wrong version number/;
 /** Called with the failure of a call that keeps retrying, and the time for which that call has waited. */
 export type OnWait = (cause: KvError, waitedMs: number) => void;
 
-/** The ways in which the parts of a client reach its `onError`. */
+/** The functions through which the parts of a client report problems to `onError` or the console. */
 export interface Reporter {
-  /** Undefined without `onError`, so that no error is made in vain. */
+  /**
+   * Reports why a call is still waiting. Undefined without `onError`, to avoid creating unused errors.
+   */
   readonly onWait: OnWait | undefined;
-  /** Tells of a failure of a mirror or a registration, at once. */
+  /**
+   * Reports a failure of a mirror or a registration at once. Without `onError`, outages are not
+   * reported.
+   */
   readonly report: (error: Error) => void;
-  /** Prints the cause of a long wait. Undefined with `onError`, since `onWait` has reported it. */
+  /**
+   * Prints the cause of a long wait to the console. Undefined with `onError`, since `onWait`
+   * reports it then.
+   */
   readonly warn: ((error: Error) => void) | undefined;
 }
 
-/** Returns the reporter of a client. */
+/** Creates a client's {@linkcode Reporter}, which reports each cause only once while it lasts. */
 export function reporterOf(timers: Timers, onError?: (error: Error) => void): Reporter {
-  /** The last time of each cause, oldest first. */
+  /** The last time at which each cause occurred, oldest first. */
   const seen = new Map<string, number>();
   const tell = async (error: Error) => {
     // Messages that differ only in a time, a port or an address count as one cause. But two keys may
@@ -61,7 +75,10 @@ export function reporterOf(timers: Timers, onError?: (error: Error) => void): Re
   };
 }
 
-/** The failure of a node that responds, but lets calls wait for a leader. */
+/**
+ * The failure to report for a node that responds to pings, but lets calls wait because it has no
+ * leader.
+ */
 export const NO_LEADER: AttemptFailure = {
   kind: "responded",
   code: "no_leader",
@@ -70,7 +87,10 @@ export const NO_LEADER: AttemptFailure = {
   outcome: "not_applied",
 };
 
-/** Returns a failed attempt as the cause of a wait. Without a response, its code is `timeout`. */
+/**
+ * Converts a failed attempt into the error that `onError` gets. Without a response, its code is
+ * `timeout`.
+ */
 export function causeOf(endpoint: string, failure: AttemptFailure): KvError {
   const code = failure.kind === "responded"
     ? failure.code
@@ -83,7 +103,7 @@ export function causeOf(endpoint: string, failure: AttemptFailure): KvError {
   return new KvError(`Cannot use ${endpoint}: ${failure.message}${hint}`, detail);
 }
 
-/** Whether a failure is transient. A conflict over a key is not: somebody must resolve it. */
+/** Whether an error is transient. A conflict over a key is not, since somebody must resolve it. */
 function isOutage(error: Error): boolean {
   return error instanceof KvError && error.code !== "precondition_failed" &&
     (error.retryable || error.code === "session_expired");

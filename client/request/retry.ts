@@ -14,7 +14,7 @@ import {
 } from "../connection/attempt.ts";
 import { backoffMs } from "../time/backoff.ts";
 
-/** The state of a request after a failed attempt. */
+/** The input of {@linkcode decideRetry}: a failed attempt, and the state of its request. */
 export interface RetryQuestion {
   readonly failure: AttemptFailure;
   readonly request: RequestKind;
@@ -24,7 +24,7 @@ export interface RetryQuestion {
   readonly mayBeApplied: boolean;
   readonly elapsedMs: number;
   readonly timeoutMs: number;
-  /** A number in [0, 1). */
+  /** A random number in [0, 1), for the jitter of the backoff. */
   readonly random: number;
 }
 
@@ -41,17 +41,20 @@ export type RetryDecision =
   /** Fail with a timeout and this outcome. */
   | { readonly kind: "timeout"; readonly outcome: Outcome };
 
-/** A write is retried only with this much time left, unless that is a large share of its timeout. */
+/**
+ * The time that must be left to retry a write, since a retry without a response would make its
+ * outcome unknown. A tenth of the write's timeout suffices if that is less.
+ */
 const RETRY_MS_MIN = 100;
 const RETRY_SHARE_MAX = 1 / 10;
 /** The hedging delay as a share of the remaining time, which leaves time to ask other nodes. */
 const HEDGE_DELAY_SHARE = 1 / 3;
 /** The shortest hedging delay, enough for an election or a slow disk. */
 const HEDGE_DELAY_MS_MIN = 1_000;
-/** The hedging delay of a request without a time limit: twice the length of an election. */
+/** The hedging delay of a request without a timeout: twice the length of an election. */
 const HEDGE_DELAY_MS_ENDLESS = 5_000;
 
-/** The time after which every node that is alive has responded. */
+/** The time within which any live node responds: the server's longest timeout, plus a margin. */
 export const RESPONSE_MS_MAX: number = SERVER_MS_MAX + 2 * HEDGE_DELAY_MS_ENDLESS;
 
 /** Decides the next step after a failed attempt. */
@@ -70,8 +73,8 @@ export function decideRetry(question: RetryQuestion): RetryDecision {
 }
 
 /**
- * Whether enough time is left to start an attempt. With `isAtRisk`, it must also have time for its
- * response, since it would otherwise make the outcome of a write unknown.
+ * Whether enough time is left to start an attempt at `startMs`. `isAtRisk` means that an attempt
+ * without a response would make a write's outcome unknown, so there must also be time for the response.
  */
 export function hasTimeFor(
   { startMs, timeoutMs, isAtRisk }: {
@@ -92,7 +95,8 @@ export function hedgeDelayMsOf(remainingMs: number): number {
 
 function nextStepOf(question: RetryQuestion): "retry" | "retry_in_new_session" | "final" {
   const { failure, request, mayBeApplied } = question;
-  // The last copy decides: after a refusal, another attempt risks no more than that copy did.
+  // Only the last copy of a resent request counts here. If that was refused, another attempt is no
+  // more likely to apply the change twice than that copy was.
   if (request === "admin" && lastCopyOutcomeOf(failure) === "unknown") return "final";
   switch (failure.kind) {
     case "refused":

@@ -1,22 +1,24 @@
-// The session of this client's writes. Each write has a sequence number, and the server answers a
-// repeated number with the first result instead of applying the write again.
+// The session of this client's writes. Each write has a sequence number. If the server sees a
+// number again, it responds with the first result instead of applying the write twice.
 
 import type { RequestScope } from "../time/request_scope.ts";
 
 /**
- * The number of sequence numbers that may be in use, from the oldest one without a response. The
- * server keeps this many responses, so an older write could not be retried.
+ * How many sequence numbers may be in use, counted from the oldest write without a response. The
+ * server keeps only this many responses, so an older write could not be retried safely.
  */
 export const SESSION_WINDOW: number = 64;
 /**
- * The total length of concurrent writes in characters; a longer one is sent alone. More would delay
- * the leader's heartbeats on the connections between the nodes.
+ * The limit on the total length of concurrent writes, in characters. A longer write is sent alone.
+ * More would delay the leader's heartbeats on the connections between the nodes.
  */
 export const SESSION_LENGTH_MAX: number = 4_000_000;
 
-/** The sequence number of a write; released when its outcome is known or the caller has aborted it. */
+/**
+ * The sequence number that was assigned to a write. Release it when the write has ended or was aborted.
+ */
 export interface SessionSequence {
-  /** The session it belongs to. */
+  /** The id of the session that the number belongs to. */
   readonly session: string;
   readonly sequence: number;
   /** The value of the `Idempotency-Key` header. */
@@ -28,13 +30,16 @@ export interface SessionSequence {
 interface OpenSession {
   readonly id: string;
   nextSequence: number;
-  /** The numbers in ascending order. */
+  /** The sequence numbers of the writes in flight, in ascending order. */
   readonly pending: Set<number>;
-  /** The total length of their writes. */
+  /** The total length of the writes in flight, in characters. */
   length: number;
 }
 
-/** A waiting write: called with its sequence number, or with null if the session has expired. */
+/**
+ * A write that waits for a sequence number. `admit` gets the number, or null if the session was
+ * dropped.
+ */
 interface Waiter {
   readonly length: number;
   readonly admit: (sequence: SessionSequence | null) => void;
@@ -82,7 +87,7 @@ export class WriteSession {
     for (const { admit } of this.#waiters.splice(0)) admit(null);
   }
 
-  /** Makes the next write open a new session. Pending writes stay in theirs. */
+  /** Makes the next write open a new session. Writes that are in flight stay in the old one. */
   leave(): void {
     if (this.#current) this.forget(this.#current.id);
   }

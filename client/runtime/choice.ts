@@ -1,5 +1,5 @@
-// Chooses among the runtimes. `deno.ts`, `node.ts` and `web.ts` each say what one offers. Each function here
-// chooses one offer, so that a page's bundle has only those that it uses.
+// Chooses the implementation for the current runtime: `deno.ts`, `node.ts` or `web.ts`. There is a
+// separate function for each capability, so that a page's bundle contains only those that it uses.
 //
 // Nothing in this folder imports a module of a runtime, so a bundle for a browser builds.
 
@@ -10,18 +10,19 @@ import type { FetchPool, Network } from "./offers.ts";
 import type { TlsOptions } from "./tls_options.ts";
 import * as web from "./web.ts";
 
-/** The parts of the global scope that name the runtime. */
+/** The globals from which the JavaScript runtime is detected. */
 interface Scope {
   readonly Deno?: object;
   readonly navigator?: { readonly userAgent?: string };
   readonly process?: { readonly versions?: { readonly node?: string }; getBuiltinModule?: unknown };
 }
 
-/** Names the runtime. Bun, workerd and Electron count as the web. */
+/** Detects the JavaScript runtime. Bun, workerd and Electron count as `web`. */
 function runtimeOf(scope = globalThis as Scope): "deno" | "node" | "web" {
   // Deno would take 30 ms to load `process`.
   if (scope.Deno !== undefined) return "deno";
-  // Those three have the versions of Node too. Node 20 has no navigator.
+  // Bun, workerd and Electron also set `process.versions.node`, so prefer the user agent. Node 20
+  // has no navigator.
   const isNode = scope.navigator?.userAgent?.startsWith("Node.js/") ??
     scope.process?.versions?.node !== undefined;
   return isNode ? "node" : "web";
@@ -33,9 +34,9 @@ function hasNodeModules(): boolean {
 }
 
 /**
- * Returns the runtime's connections for one client.
+ * Creates the `fetch`, WebSocket opener and DNS tracker of one client, for the current runtime.
  *
- * @throws {TypeError} if the runtime takes no certificates
+ * @throws {TypeError} if `tls` is given and the runtime does not support custom certificates
  */
 export function networkOf(tls: TlsOptions | undefined, endpoints: readonly string[]): Network {
   const runtime = runtimeOf();
@@ -55,13 +56,19 @@ export function sendingOnce(fetch: Fetch, scope?: Scope): Fetch | null {
   return { deno: deno.sendingOnce(fetch), node: fetch, web: null }[runtimeOf(scope)];
 }
 
-/** Returns a `fetch` with one HTTP/2 connection for each node; null if the runtime has none on request. */
+/**
+ * Returns a `fetch` with one HTTP/2 connection for each node; null if the runtime cannot be told to
+ * use HTTP/2.
+ */
 export function http2Fetch(tls: TlsOptions = {}): FetchPool | null {
   if (runtimeOf() === "deno") return deno.http2Fetch(tls);
   return hasNodeModules() ? node.http2Fetch(tls) : null;
 }
 
-/** Returns a check of whether a proxy, a mock or a tracer may be waiting for a client's HTTP requests to an endpoint. */
+/**
+ * Returns a function that tells whether a proxy, mock or tracer may need to see the requests to an
+ * endpoint, so that they must use HTTP.
+ */
 export function interceptionOf(tls: TlsOptions | undefined): (endpoint: string) => boolean {
   const runtime = runtimeOf();
   const isIntercepted = runtime === "deno"

@@ -1,6 +1,6 @@
-// Deno offers a `fetch` with certificates and HTTP/2, and TCP for the client's own WebSocket. It asks for
-// permissions, and follows the variables of a proxy. Its own `WebSocket` serves where a proxy or a mock must
-// get the connection.
+// Networking in Deno: a `fetch` with certificates and HTTP/2, and TCP for the client's own
+// WebSocket. Deno requires permissions, and honours the proxy environment variables. Its built-in
+// `WebSocket` is used where a proxy or a mock must get the connection.
 
 import { addressOf } from "@raftkv/core/api/address/internal";
 import type { Fetch } from "../connection/http.ts";
@@ -16,12 +16,13 @@ import type { TlsOptions } from "./tls_options.ts";
 import { isClassMocked, isFetchReplaced } from "./web.ts";
 
 /**
- * The options of Deno's HTTP client. A node prefers HTTP/2 over TLS. But Deno keeps a silent HTTP/2
- * connection after a timeout, and on one connection a few unread watches block all others.
+ * The options that restrict Deno's HTTP client to HTTP/1.1. Over TLS, a node would otherwise choose
+ * HTTP/2. But Deno keeps using a silent HTTP/2 connection after a timeout, and on one connection a
+ * few unread watches block all others.
  */
 const HTTP1_ONLY = { http2: false };
 
-/** Returns the connections of one client. */
+/** Creates the `fetch`, WebSocket opener and DNS tracker of one client in Deno. */
 export function networkOf(tls: TlsOptions | undefined, endpoints: readonly string[]): Network {
   let client = tls && httpClientOf({ ...tls, ...HTTP1_ONLY });
   const bypass = new ProxyBypass();
@@ -30,7 +31,8 @@ export function networkOf(tls: TlsOptions | undefined, endpoints: readonly strin
     tls !== undefined || (url.startsWith("https:") && deno().createHttpClient !== undefined)
       ? client ??= httpClientOf(HTTP1_ONLY)
       : bypass.clientFor(url);
-  // Deno's sanitizer would blame the first test that uses a shared client for these resources.
+  // Create the HTTP clients now. Otherwise Deno's resource sanitizer would blame the first test
+  // that uses a shared client for them.
   for (const url of endpoints.filter(isPermitted)) clientFor(url);
   return {
     fetch: fetchWith(clientFor),
@@ -58,9 +60,10 @@ export function sendingOnce(fetch: Fetch): Fetch {
 }
 
 /**
- * Returns the way to open sockets with these certificates.
+ * Returns a function that opens WebSockets with these certificates.
  *
- * @param classOptionsOf Returns the options that give Deno's own class the same certificates.
+ * @param classOptionsOf Returns the options that give Deno's built-in `WebSocket` the same
+ *   certificates.
  */
 export function denoSockets(
   tls: TlsOptions | undefined,
@@ -74,7 +77,10 @@ export function denoSockets(
       : new WebSocket(url, { protocols: [protocol], ...classOptionsOf(url) } as never);
 }
 
-/** Returns a check for a proxy or a mock. Only loopback counts as direct if the variables are unreadable. */
+/**
+ * Returns a function that tells whether a proxy or mock may intercept the requests to an endpoint. If
+ * the program may not read the proxy variables, every endpoint except loopback counts as proxied.
+ */
 export function interception(): (endpoint: string) => boolean {
   if (isTestRun()) return () => true;
   const proxied = new Map<string, boolean>();
@@ -85,8 +91,9 @@ export function interception(): (endpoint: string) => boolean {
 }
 
 /**
- * Whether this is `deno test`, whose sanitizer would blame a test for the socket of a shared database. The
- * name is private. If it changes, Deno KV always uses HTTP.
+ * Whether this is `deno test`, whose sanitizer would blame a test for the socket of a shared
+ * database. The check relies on Deno's private function name `noopTest`. If that changes, Deno KV
+ * always uses HTTP.
  */
 export function isTestRun(): boolean {
   const test: { readonly name: string } | undefined = Reflect.get(deno(), "test");
@@ -114,8 +121,9 @@ export function isPermitted(url: string): boolean {
 }
 
 /**
- * Whether Deno may connect by itself, and no proxy is known. Without the permission to read the variables,
- * the client tries the direct way. If that is closed, `fetch` finds the proxy.
+ * Whether the client may open its own TCP connection to a URL: it has the permission, and knows of
+ * no proxy. If it may not read the proxy variables, it tries a direct connection. If that fails it
+ * falls back to `fetch`, which uses the proxy.
  */
 function isDirect(text: string): boolean {
   const url = new URL(text);

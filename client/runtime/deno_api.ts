@@ -1,4 +1,5 @@
-// The parts of Deno's API in use. The client is checked without Deno's types, since it runs elsewhere too.
+// The parts of Deno's API that the client uses. They are declared here because the client also runs
+// elsewhere, and is type-checked without Deno's types.
 
 import type { TcpConnection } from "./offers.ts";
 
@@ -11,7 +12,7 @@ interface DenoApi {
   connectTls(options: object): Promise<DenoTlsConnection>;
 }
 
-/** A connection with or without TLS. */
+/** The methods of Deno's TCP and TLS connections that the client uses. */
 export interface DenoConnection extends Pick<TcpConnection, "ref" | "unref">, Disposable {
   read(space: Uint8Array): Promise<number | null>;
   write(bytes: Uint8Array): Promise<number>;
@@ -21,7 +22,7 @@ interface DenoTlsConnection extends DenoConnection {
   handshake(): Promise<unknown>;
 }
 
-/** The connections of a `fetch`. */
+/** A `Deno.HttpClient`: a connection pool for `fetch`. */
 export interface HttpClient {
   close(): void;
 }

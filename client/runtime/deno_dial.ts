@@ -5,10 +5,16 @@ import { deno, type DenoConnection } from "./deno_api.ts";
 import type { Dial, TcpConnection } from "./offers.ts";
 import type { TlsOptions } from "./tls_options.ts";
 
-/** The servers that have left the last handshake unanswered. All clients of a process share its descriptors. */
+/**
+ * The origins whose last TLS handshake got no response. The set is global because all clients of a
+ * process share its file descriptors.
+ */
 const silentServers = new Set<string>();
 
-/** Returns the dial of Deno, which checks a certificate as its `fetch` does. */
+/**
+ * Returns a function that opens TCP or TLS connections in Deno. It checks certificates as Deno's
+ * `fetch` does.
+ */
 export function denoDial({ ca, ...own }: TlsOptions): Dial {
   return async (url, signal) => {
     const { host: hostname, port } = addressOf(url);
@@ -17,8 +23,8 @@ export function denoDial({ ca, ...own }: TlsOptions): Dial {
     closeWith(signal, plain).setNoDelay();
     if (url.protocol === "ws:") return connectionOf(plain);
     const options = { hostname, port, ...own, caCerts: ca === undefined ? [] : [ca] };
-    // Only `connectTls` takes a client certificate. It has no TCP_NODELAY, and no signal ends its wait for
-    // a host, so the plain connection has shown that the host is there.
+    // Only `connectTls` accepts a client certificate. It has no TCP_NODELAY, and no signal can abort
+    // its wait for a host. So the plain connection above served to show that the host is there.
     if (own.cert !== undefined) plain[Symbol.dispose]();
     const secure = own.cert === undefined
       ? await deno().startTls(plain, options)
@@ -32,8 +38,9 @@ export function denoDial({ ca, ...own }: TlsOptions): Dial {
 }
 
 /**
- * Waits until a silent server accepts or refuses the runtime's own WebSocket. Deno's TLS keeps its socket
- * until the handshake ends, even after `close`, so each dial of a frozen node would leave one.
+ * Waits until a silent server accepts or refuses a connection of Deno's built-in `WebSocket`. This
+ * avoids `startTls` and `connectTls`, which keep their socket open until the handshake ends, even
+ * after `close`. Each dial of a frozen node would otherwise leak a socket.
  */
 async function anyAnswer(url: URL, signal: AbortSignal): Promise<void> {
   const socket = new WebSocket(url);

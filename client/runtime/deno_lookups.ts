@@ -14,7 +14,10 @@ export class StandInLookups implements Lookups {
   readonly #lookUp: (url: URL) => Promise<boolean>;
   readonly #timers: Timers;
   readonly #pending = new Set<string>();
-  /** The time of each host's last address. All clients that have waited for it may then dial. */
+  /**
+   * The time at which each host last resolved. For a short time after it, all clients that waited
+   * may dial.
+   */
   readonly #answeredMs = new Map<string, number>();
 
   /** @param lookUp Looks up the host of a URL, and resolves to whether it has an address. */
@@ -23,20 +26,23 @@ export class StandInLookups implements Lookups {
     this.#lookUp = lookUp;
   }
 
-  /** Implements {@linkcode Lookups.obstacleOf}. */
+  /** Returns a message if the client's own lookup of the URL's host is still pending; else null. */
   obstacleOf(url: string): string | null {
     const { hostname } = new URL(url);
     return this.#pending.has(hostname) ? unanswered(hostname) : null;
   }
 
-  /** Implements {@linkcode Lookups.suspect}. */
+  /**
+   * Starts a lookup of the URL's host, unless it needs no DNS, is being looked up, or has just
+   * resolved.
+   */
   suspect(text: string): void {
     const url = new URL(text);
     const { hostname } = url;
     if (NEEDS_NO_DNS.test(hostname) || this.#pending.has(hostname)) return;
     if (this.#timers.nowMs() - (this.#answeredMs.get(hostname) ?? -Infinity) < SLOW_MS) return;
     this.#pending.add(hostname);
-    // Without a lookup of its own, the client has no reason to hold a dial back.
+    // If the lookup cannot run at all, the client has no reason to hold a dial back.
     void this.#lookUp(url).catch(() => true).then((hasAddress) => {
       this.#pending.delete(hostname);
       if (hasAddress) this.#answeredMs.set(hostname, this.#timers.nowMs());
@@ -54,5 +60,8 @@ function lookUp(url: URL): Promise<boolean> {
   });
 }
 
-/** The lookups of all clients in this process, which share its threads. */
+/**
+ * Tracks DNS for Deno's `fetch`. All clients of the process use it, since they share the lookup
+ * threads.
+ */
 export const fetchLookups: Lookups = /* @__PURE__ */ new StandInLookups(lookUp);

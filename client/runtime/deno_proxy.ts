@@ -1,30 +1,30 @@
-// Deno's proxies: tells whether one applies, and keeps requests for this machine from one, which cannot
-// reach it.
+// HTTP proxies in Deno: tells whether one applies to a URL, and keeps loopback requests away from
+// it, since a proxy cannot reach this machine's loopback address.
 
 import { addressOf } from "@raftkv/core/api/address/internal";
 import { deno, type HttpClient } from "./deno_api.ts";
 
-/** The origin of a URL on this machine, without TLS. */
+/** Matches the origin of an `http` or `ws` URL whose host is a loopback address or `localhost`. */
 const LOCAL_ORIGIN = /^(?:http|ws):\/\/(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?(?=\/|$)/i;
 
 const IPV4 = /^\d{1,3}(?:\.\d{1,3}){3}$/;
 
-/** Whether a URL is of this machine, without TLS. */
+/** Whether a URL is an `http` or `ws` URL whose host is a loopback address or `localhost`. */
 export function isLocal(url: string): boolean {
   return LOCAL_ORIGIN.test(url);
 }
 
-/** Deno's HTTP clients with a direct connection, one for each origin. */
+/** Creates Deno HTTP clients that bypass the configured proxy, one for each loopback origin. */
 export class ProxyBypass {
   readonly #clients = new Map<string, HttpClient | null>();
   readonly #options: object;
 
-  /** @param options Further options of each client. */
+  /** @param options Further options for each `Deno.createHttpClient` call. */
   constructor(options: object = {}) {
     this.#options = options;
   }
 
-  /** Returns the client for a URL; null if the runtime's own choice applies. */
+  /** Returns an HTTP client that bypasses the proxy for a URL; null to use Deno's default client. */
   clientFor(url: string): HttpClient | null {
     const origin = LOCAL_ORIGIN.exec(url)?.[0];
     if (origin === undefined) return null;
@@ -65,7 +65,10 @@ export function mayUseProxy(url: URL): boolean | null {
   return !proxy.isBypassed;
 }
 
-/** Returns the variable with the proxy for a URL, and whether `NO_PROXY` covers the URL; null if none is set. */
+/**
+ * Returns the environment variable that sets a URL's proxy, and whether `NO_PROXY` exempts the URL.
+ * Returns null if no such variable is set.
+ */
 export function proxyFor(
   url: URL,
   read: (variable: string) => string | undefined,
@@ -78,7 +81,10 @@ export function proxyFor(
   return { variable, isBypassed: entries.some((entry) => covers(entry.trim(), host)) };
 }
 
-/** Whether an entry of `NO_PROXY` covers a host: as a star, a domain, an address or a range of IPv4. */
+/**
+ * Whether an entry of `NO_PROXY` matches a host. The entry may be `*`, a domain, an address or an
+ * IPv4 range.
+ */
 function covers(entry: string, host: string): boolean {
   const [first = "", bits = "32"] = entry.split("/");
   const prefixOf = (address: string) =>

@@ -5,7 +5,7 @@ export const OPCODES = { continuation: 0, text: 1, close: 8, ping: 9, pong: 10 }
 
 /** A frame from a server. */
 export interface Frame {
-  /** Whether it is the last of its message. */
+  /** Whether this is the last frame of its message (the FIN bit). */
   readonly isFinal: boolean;
   readonly opcode: number;
   readonly payload: Uint8Array;
@@ -37,10 +37,10 @@ export function encodeFrame(opcode: number, payload: Uint8Array): Uint8Array {
 /** Collects bytes, and divides them into frames. */
 export class FrameReader {
   #chunks: Uint8Array[] = [];
-  /** The number of bytes that the next frame lacks at least. */
+  /** The least number of bytes that must still arrive before the next frame is complete. */
   #missing = 0;
 
-  /** Whether it has read a part of a frame. */
+  /** Whether the reader holds the beginning of an incomplete frame. */
   get isInFrame(): boolean {
     return this.#chunks.length > 0;
   }
@@ -56,7 +56,8 @@ export class FrameReader {
     if (this.#missing > 0) return;
     let bytes = joined(this.#chunks);
     for (;;) {
-      // Bytes that have not arrived count as zeros, and the frame then ends beyond those that have.
+      // Header bytes that have not arrived count as zeros. The computed frame is then still longer
+      // than the bytes at hand, so the loop waits for more.
       const [first = 0, second = 0] = bytes;
       if (first & 0x70 || second & 0x80) throw new Error("Invalid frame: Mask or reserved bit set");
       const start = second < 126 ? 2 : second === 126 ? 4 : 10;

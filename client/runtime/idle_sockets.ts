@@ -1,17 +1,20 @@
-// Ends the sockets that stay open while they are idle. Their timers do not keep a process alive.
+// Closes sockets that have been idle for long. The timers for this do not keep a process alive.
 
 import { IDLE_MS, KEEP_MS } from "../connection/limits.ts";
 import type { ClientSocket } from "../connection/socket.ts";
 
 /**
- * The greatest number of idle sockets in a process that are their client's first to a node. A program that
- * makes a client for each request, and closes none, would otherwise run out of descriptors.
+ * The limit on idle sockets in a process, counting only each client's first socket to a node. A program
+ * that creates a client for each request, and closes none, would otherwise run out of file descriptors.
  */
 const FIRSTS_MAX = 32;
 
 const idleFirsts = new Set<ClientSocket>();
 
-/** Returns a function that makes each socket of one client close by itself when it stays unreferenced. */
+/**
+ * Returns a wrapper for the sockets of one client. A wrapped socket closes by itself once it has
+ * been idle (unreferenced) for `KEEP_MS`, or sooner if the process has too many idle sockets.
+ */
 export function keeper(): (socket: ClientSocket, url: string) => ClientSocket {
   const dialed = new Set<string>();
   return (socket, url) => {

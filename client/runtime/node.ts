@@ -1,5 +1,6 @@
-// Node offers a `fetch` that sends each request once, modules for certificates and HTTP/2, and TCP for the
-// client's own WebSocket. The global `WebSocket` serves where a dispatcher or a mock must get the connection.
+// Networking in Node: a `fetch` that sends each request once, modules for certificates and HTTP/2,
+// and TCP for the client's own WebSocket. The global `WebSocket` is used where an undici dispatcher
+// or a mock must get the connection.
 
 import { addressOf } from "@raftkv/core/api/address/internal";
 import { type Lookups, unanswered } from "../connection/lookups.ts";
@@ -15,7 +16,7 @@ import { GLOBAL_FETCH, isClassMocked, isFetchReplaced } from "./web.ts";
 
 export { http2Fetch } from "./node_fetch.ts";
 
-/** The private parts of Node in use. */
+/** The undocumented globals of Node that this file reads. */
 interface Scope {
   readonly process: { _getActiveRequests?(): readonly { readonly hostname?: unknown }[] };
   readonly [dispatcher: symbol]: Readonly<Record<PropertyKey, unknown>> | undefined;
@@ -23,7 +24,7 @@ interface Scope {
 
 const scope = globalThis as unknown as Scope;
 
-/** Returns the connections of one client. */
+/** Creates the `fetch`, WebSocket opener and DNS tracker of one client in Node. */
 export function networkOf(tls: TlsOptions | undefined): Network {
   const webSocket = socketsOf(tls);
   return tls === undefined
@@ -38,13 +39,13 @@ function socketsOf(tls: TlsOptions | undefined): OpenSocket {
     // With `tls`, the requests over HTTP use no dispatcher either.
     const isDirect = (tls !== undefined || !hasOwnDispatcher()) && !isClassMocked();
     if (isDirect) return keep(new TcpWebSocket(new URL(url), { protocol, dial }), url);
-    // Node 20 has no class, and that of later versions takes no certificates.
+    // Node 20 has no global `WebSocket`, and that of later versions accepts no certificates.
     const mayUseClass = typeof WebSocket !== "undefined" && tls === undefined;
     return mayUseClass ? new WebSocket(url, protocol) : failingSocket(url);
   };
 }
 
-/** Whether a proxy or a mock may be waiting for the HTTP requests of a client with these certificates. */
+/** Whether a proxy or a mock may intercept the HTTP requests of a client with these TLS options. */
 export function isIntercepted(tls: TlsOptions | undefined): boolean {
   if (isFetchReplaced("internal/deps/undici") || isClassMocked()) return true;
   return tls === undefined ? hasOwnDispatcher() : builtIn("node:https").request.name !== "request";
@@ -81,12 +82,13 @@ function hasOwnDispatcher(): boolean {
   return name !== "Agent" || connect !== undefined || dispatcher.dispatch !== prototype.dispatch;
 }
 
-/** The number of lookups that Node runs at a time by default. Further ones wait in line. */
+/** The number of DNS lookups that Node runs at a time by default. Further ones wait in line. */
 const NODE_LOOKUPS_MAX = 2;
 
 /**
- * Node lists the lookups of its `fetch`. One of the client's own would take the only other thread. The list
- * is private. If it is gone, no dial is held back, and lookups pile up while DNS is silent.
+ * Tracks DNS for Node's `fetch` by reading Node's private list of active requests. A separate
+ * lookup by the client would take the only other lookup thread. If Node removes that list, no dial
+ * is held back, and lookups pile up while DNS is silent.
  */
 export const fetchLookups: Lookups = {
   obstacleOf(url) {

@@ -1,4 +1,4 @@
-// The parts of Node's modules in use.
+// The types of the parts of Node's modules that the client uses.
 
 import type { TcpConnection } from "./offers.ts";
 
@@ -30,7 +30,7 @@ interface Https {
   };
 }
 
-/** The body of a response. */
+/** The body of an HTTP response, as a readable stream of Node. */
 export interface Body extends AsyncIterable<Uint8Array> {
   resume(): void;
   destroy(): void;
@@ -42,7 +42,7 @@ export interface Incoming extends Body {
   readonly headers: Record<string, string>;
 }
 
-/** A connection of HTTP/2. */
+/** An HTTP/2 client connection of `node:http2`. */
 export interface Session {
   readonly closed: boolean;
   readonly destroyed: boolean;
@@ -57,7 +57,9 @@ interface Stream extends Body {
   end(body: unknown): void;
 }
 
-/** Loads a module without an import. */
+/**
+ * Loads a built-in module of Node at run time, without an `import` that would break a browser's bundle.
+ */
 export function builtIn<Name extends keyof Modules>(name: Name): Modules[Name] {
   type Scope = { readonly process: { getBuiltinModule(name: Name): Modules[Name] } };
   return (globalThis as unknown as Scope).process.getBuiltinModule(name);

@@ -1,4 +1,5 @@
-// Two forms of `fetch` on Node's modules. Its own has no option for certificates or for HTTP/2.
+// Two implementations of `fetch` on top of Node's modules, since Node's own `fetch` has no option
+// for certificates or for HTTP/2.
 
 import type { Fetch } from "../connection/http.ts";
 import { type Body, builtIn, type Incoming, type Session } from "./node_api.ts";
@@ -29,7 +30,7 @@ export function http2Fetch(tls: TlsOptions): FetchPool {
   const sessionOf = (origin: string) => {
     const known = sessions.get(origin);
     if (known !== undefined && !known.closed && !known.destroyed) return known;
-    // Each of its streams reports the error.
+    // Ignore the session's error, since each of its streams reports it too.
     const session = http2.connect(origin, { ...tls, lookup }).on("error", () => {});
     sessions.set(origin, session);
     return session;

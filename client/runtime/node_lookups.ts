@@ -10,15 +10,21 @@ import { type Lookups, unanswered } from "../connection/lookups.ts";
 import { type Answer, builtIn, type LookUp } from "./node_api.ts";
 
 interface Host {
-  /** The last answer, if it had addresses. */
+  /**
+   * The result of the host's last successful lookup; undefined if there is none, or DNS has since
+   * denied the name.
+   */
   known: Answer | undefined;
-  /** The lookup that runs. */
+  /** The lookup that is in progress, and the callbacks that wait for it. */
   pending:
     | { readonly startMs: number; readonly waiters: Set<(answer: Answer) => void> }
     | undefined;
 }
 
-/** Runs at most one lookup for each host. All its callers pass the same options. */
+/**
+ * A replacement for `dns.lookup` that runs at most one lookup for each host, and falls back to the
+ * last known addresses if that is slow. All callers must pass the same options.
+ */
 export class SharedLookups implements Lookups {
   readonly #lookUp: LookUp;
   readonly #timers: Timers;
@@ -29,7 +35,7 @@ export class SharedLookups implements Lookups {
     this.#timers = timers;
   }
 
-  /** The `lookup` option of a connection. */
+  /** The function to pass as the `lookup` option of a Node connection. */
   readonly lookup: LookUp = (name, options, onDone) => {
     const host = this.#hosts.get(name) ?? { known: undefined, pending: undefined };
     this.#hosts.set(name, host);
@@ -70,7 +76,10 @@ export class SharedLookups implements Lookups {
   }
 }
 
-/** The lookups of all clients in this process, which share its threads. */
+/**
+ * Resolves hosts for the connections that clients open themselves in Node. All clients of the
+ * process use it, since they share the lookup threads.
+ */
 export const ownLookups: SharedLookups = /* @__PURE__ */ new SharedLookups(
   (...args) => builtIn("node:dns").lookup(...args),
 );

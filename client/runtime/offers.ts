@@ -1,18 +1,18 @@
-// The forms in which a runtime offers its connections.
+// The interfaces that the networking code of each runtime implements.
 
 import type { Fetch } from "../connection/http.ts";
 import type { Lookups } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 
-/** A `fetch`, and the end of the connections that it keeps. */
+/** A `fetch` with its own connection pool, and the function that closes that pool. */
 export interface FetchPool {
   readonly fetch: Fetch;
   readonly close: () => void;
 }
 
-/** The connections of one client. */
+/** The networking that a runtime provides to one client: `fetch`, WebSockets and DNS tracking. */
 export interface Network extends FetchPool {
-  /** False for HTTP only. */
+  /** Opens a WebSocket; false if only HTTP is available. */
   readonly webSocket: OpenSocket | false;
   readonly lookups: Lookups;
 }
@@ -23,9 +23,9 @@ export interface TcpConnection {
   write(bytes: Uint8Array): void;
   /** The bytes that arrive. */
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** Makes it keep the process alive. */
+  /** Makes the connection keep the process alive. */
   ref(): void;
-  /** Lets the process end. */
+  /** Lets the process exit while the connection is open. */
   unref(): void;
 }
 

@@ -1,14 +1,17 @@
-// A WebSocket on a TCP connection (RFC 6455). The class of Deno has no TCP_NODELAY, that of Node takes no
-// certificates, and neither lets a process end while it is open.
+// A WebSocket client on a TCP connection (RFC 6455). The built-in classes do not suffice: Deno's has no
+// TCP_NODELAY, Node's accepts no certificates, and neither lets a process exit while it is open.
 
 import { base64Of } from "../wire/base64.ts";
 import { encodeFrame, type Frame, FrameReader, joined, OPCODES } from "./frames.ts";
 import type { ClientSocket } from "../connection/socket.ts";
 import type { Dial, TcpConnection } from "./offers.ts";
 
-/** The text that a server appends to the key of a handshake, to prove that it speaks WebSocket. */
+/**
+ * The fixed text that a server appends to the handshake's key before hashing it, to prove that it
+ * speaks WebSocket.
+ */
 const KEY_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-/** The longest head of a response. */
+/** The size limit of the status line and headers of the handshake's response. */
 const HEAD_BYTES_MAX = 16_384;
 
 const encoder = new TextEncoder();
@@ -16,13 +19,16 @@ const decoder = new TextDecoder();
 
 type Listener = (event: { readonly data: unknown }) => void;
 
-/** Sends and receives texts. Any failure closes it, and HTTP then finds out the cause. */
+/**
+ * A minimal WebSocket client for text messages. Any failure closes it without a reason; the client
+ * then learns the cause from its fallback to HTTP.
+ */
 export class TcpWebSocket implements ClientSocket {
   readonly #listeners: { readonly type: string; readonly listener: Listener }[] = [];
   readonly #closing = new AbortController();
-  /** Undefined until the server has accepted the handshake. */
+  /** The TCP connection; undefined until the server has accepted the handshake, and after the close. */
   #connection: TcpConnection | undefined;
-  /** The frames of a message that is not whole yet. */
+  /** The payloads received so far of a fragmented message. */
   #fragments: Uint8Array[] = [];
 
   constructor(url: URL, { protocol, dial }: { readonly protocol: string; readonly dial: Dial }) {
@@ -42,7 +48,10 @@ export class TcpWebSocket implements ClientSocket {
     else this.#connection?.unref();
   }
 
-  /** Closes it at once: a frozen node would never confirm the end. */
+  /**
+   * Closes the socket at once, without waiting for the server's close frame, which a frozen node
+   * would never send.
+   */
   close(): void {
     if (this.#closing.signal.aborted) return;
     this.#connection?.write(encodeFrame(OPCODES.close, Uint8Array.of(1000 >> 8, 1000 & 0xff)));
@@ -113,7 +122,10 @@ function handshakeOf(url: URL, { key, protocol }: { key: string; protocol: strin
   ].join("\r\n");
 }
 
-/** Returns the head of a response, and the bytes that have arrived after it. */
+/**
+ * Reads the status line and headers of an HTTP response. Also returns the bytes that arrived after
+ * them.
+ */
 async function readHead(
   next: () => Promise<Uint8Array>,
 ): Promise<{ readonly head: string; readonly rest: Uint8Array }> {

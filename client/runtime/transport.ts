@@ -1,4 +1,5 @@
-// Joins the runtime's connections with the options of a client: its token, and its own `fetch` or sockets.
+// Combines the runtime's networking with the options of a client: its token, and any custom `fetch`
+// or WebSocket.
 
 import type { AccessToken } from "../connection/access_token.ts";
 import type { Transport } from "../connection/channel.ts";
@@ -9,7 +10,7 @@ import { mayReach, networkOf, sendingOnce } from "./choice.ts";
 import type { FetchPool } from "./offers.ts";
 import type { TlsOptions } from "./tls_options.ts";
 
-/** The options of `connect` that decide the way to the nodes. */
+/** The options of `connect` that decide how the client connects to the nodes. */
 export interface TransportOptions {
   readonly endpoints: readonly string[];
   readonly token?: AccessToken | undefined;
@@ -17,13 +18,16 @@ export interface TransportOptions {
   readonly fetch?: Fetch;
   readonly fetchOnce?: Fetch;
   readonly webSocket?: OpenSocket | false;
-  /** The lookups of a custom `fetch`. It is not published: only the command line gives it. */
+  /**
+   * Tracks the DNS lookups of a custom `fetch`. This option is internal: only the command line
+   * passes it.
+   */
   readonly lookups?: Lookups;
 }
 
-/** A transport as its owner sees it. */
+/** A {@linkcode Transport} with the functions that only its creator uses: `close` and `mayReach`. */
 export interface OwnTransport extends Transport, FetchPool {
-  /** Whether the program may connect to a URL without a prompt of its runtime. */
+  /** Whether the program may connect to a URL without triggering a permission prompt. */
   readonly mayReach: (url: string) => boolean;
 }
 
@@ -66,13 +70,17 @@ export function transportOf(options: TransportOptions): OwnTransport {
   };
 }
 
-/** Returns a socket that sends the present token when it opens, and before a frame if that has changed. */
+/**
+ * Wraps a socket so that it sends the current token when it opens, and again before a frame if the
+ * token has changed.
+ */
 function authenticated(socket: ClientSocket, token: AccessToken): ClientSocket {
   let sent: string | undefined;
   const authenticate = () => {
     if (sent === token.current) return;
     sent = token.current;
-    // Browsers cannot set a header. No request has the id 0, and each will tell of a wrong token.
+    // The token is a message because browsers cannot set a header. No request has the id 0, so the
+    // response is ignored. If the token is wrong, each later request fails with that error.
     socket.send(JSON.stringify({ id: 0, op: "authenticate", token: sent }));
   };
   socket.addEventListener("open", authenticate);

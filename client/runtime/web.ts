@@ -1,5 +1,5 @@
-// The web offers the global `fetch` and `WebSocket`, and no choice of certificates. Its `fetch` may send a
-// request twice. This covers browsers, Bun and workerd.
+// Networking in browsers, Bun and workerd: the global `fetch` and `WebSocket`, without custom
+// certificates. Their `fetch` may send a request twice.
 
 import { UNKNOWN_LOOKUPS } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
@@ -7,13 +7,15 @@ import { keeper } from "./idle_sockets.ts";
 import type { FetchPool, Network } from "./offers.ts";
 import { failingSocket } from "./tcp_web_socket.ts";
 
-/** The global `fetch` at the time of each request. */
+/**
+ * Calls the global `fetch`. It is looked up for each request, so that a later replacement takes effect.
+ */
 export const GLOBAL_FETCH: FetchPool = {
   fetch: (url, init) => globalThis.fetch(url, init),
   close() {},
 };
 
-/** Returns the connections of one client. */
+/** Creates the `fetch` and WebSocket opener of one client from the runtime's globals. */
 export function network(): Network {
   return { ...GLOBAL_FETCH, webSocket: sockets(), lookups: UNKNOWN_LOOKUPS };
 }
@@ -47,8 +49,8 @@ export function isClassMocked(): boolean {
 }
 
 /**
- * Whether the global `fetch` is not the runtime's own, whose private source text has `mark`. If a release
- * drops the mark, Deno KV uses HTTP there.
+ * Whether something has replaced the global `fetch`. The runtime's own is recognized by the text
+ * `mark` in its source code. If a release of the runtime drops that text, Deno KV uses HTTP there.
  */
 export function isFetchReplaced(mark: string): boolean {
   const { fetch } = globalThis;

@@ -6,7 +6,7 @@ export interface Deferred {
   readonly resolve: () => void;
 }
 
-/** Returns a pending promise with its function. */
+/** Creates a pending promise, together with the function that resolves it. */
 export function deferred(): Deferred {
   let resolve = () => {};
   const promise = new Promise<void>((given) => resolve = given);

@@ -8,16 +8,22 @@ export type Relation = "=" | "!=" | "<" | ">";
 
 /** A condition, made by {@linkcode when}, {@linkcode whenEvery} or {@linkcode whenCount}. */
 export interface Compare {
-  /** Its JSON in a request. */
+  /** The condition as it is sent in a transaction's request. */
   readonly json: Readonly<Record<string, unknown>>;
 }
 
-/** Marks the JSON of a condition to whose key a namespace must not add its prefix. It is not sent. */
+/**
+ * Marks a condition whose key is already a full key, so that a namespace must not add its prefix.
+ * The mark is not sent.
+ */
 export const HAS_FULL_KEY: unique symbol = Symbol.for("raftkv.hasFullKey");
 
-/** A state of a key: an entry that was read, or the result of a write. */
+/**
+ * A known state of a key, to check later that it is unchanged: an entry that was read, or a write's
+ * result.
+ */
 export interface Seen {
-  /** The revision of its last change. */
+  /** The revision of the key's last change. */
   readonly modRevision: number;
 }
 
@@ -36,27 +42,27 @@ export function revisionOf(seen: Seen | null): number | null {
 
 /** Creates conditions on a key, or on every key of a selection. */
 export interface Comparable {
-  /** The key exists. */
+  /** Requires that the key exists. */
   exists(): Compare;
-  /** The key does not exist. */
+  /** Requires that the key does not exist. */
   isMissing(): Compare;
-  /** The key has not changed since this state; for null, it does not exist. */
+  /** Requires that the key has not changed since `seen`, or for null that it does not exist. */
   isUnchanged(seen: Seen | null): Compare;
-  /** Compares its value, by the stored bytes. */
+  /** Compares the key's value with the given one, by their stored bytes. */
   value<T>(relation: Relation, value: Storable<T>): Compare;
-  /** Compares the revision of its last change. */
+  /** Compares the revision of the key's last change. */
   modRevision(relation: Relation, revision: number): Compare;
-  /** Compares the revision at which it was created; 0 if it does not exist. */
+  /** Compares the revision at which the key was created, which is 0 if it does not exist. */
   createRevision(relation: Relation, revision: number): Compare;
-  /** Compares the number of its writes; 0 if it does not exist. */
+  /** Compares the number of writes since the key was created, which is 0 if it does not exist. */
   version(relation: Relation, version: number): Compare;
-  /** Compares its lease; 0 if it has none. */
+  /** Compares the id of the key's lease, which is 0 if it has none. */
   lease(relation: Relation, lease: string): Compare;
 }
 
-/** Creates conditions on a number of keys. */
+/** Creates conditions on the number of keys in a selection. */
 export interface Countable {
-  /** Compares the number. */
+  /** Compares the number of selected keys with `count`. */
   is(relation: Relation, count: number): Compare;
 }
 

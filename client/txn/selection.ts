@@ -2,7 +2,7 @@
 
 /** The keys with a prefix, or those from `start` up to `end`; all keys if nothing is given. */
 export interface Selection {
-  /** The prefix of the keys. Not together with `start` or `end`. */
+  /** The prefix of the keys. It cannot be combined with `start` or `end`. */
   readonly prefix?: string;
   /** The first key, inclusive. */
   readonly start?: string;
@@ -10,7 +10,7 @@ export interface Selection {
   readonly end?: string;
 }
 
-/** Returns the fields of a selection without any other options. */
+/** Picks `prefix`, `start` and `end` out of an options object. */
 export function selectionFields({ prefix, start, end }: Selection): Selection {
   return {
     ...prefix === undefined ? {} : { prefix },

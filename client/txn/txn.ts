@@ -4,10 +4,10 @@ import type { Compare } from "./compare.ts";
 import type { RequestOptions } from "../request_options.ts";
 import type { TxnOperation } from "./txn_operation.ts";
 
-/** The operations of a branch, in order. */
+/** The operations of a transaction's `then` or `else` branch, in order. */
 export type Operations = readonly TxnOperation<unknown>[];
 
-/** The results of these operations, in the same order. */
+/** Maps a tuple of transaction operations to the tuple of their results. */
 export type ResultsOf<Ops extends Operations> = {
   readonly [At in keyof Ops]: Ops[At] extends TxnOperation<infer Result> ? Result : never;
 };
@@ -19,7 +19,7 @@ export type TxnResult<Then extends Operations, Else extends Operations> =
     readonly succeeded: true;
     /** The results of the operations in `then`. */
     readonly results: ResultsOf<Then>;
-    /** The store's revision after it. */
+    /** The store's revision after the transaction. */
     readonly revision: number;
   }
   | {
@@ -27,13 +27,13 @@ export type TxnResult<Then extends Operations, Else extends Operations> =
     readonly succeeded: false;
     /** The results of the operations in `else`. */
     readonly results: ResultsOf<Else>;
-    /** The store's revision after it. */
+    /** The store's revision after the transaction. */
     readonly revision: number;
   };
 
 /** The JSON of a transaction in a request. */
 export interface TxnFields {
-  /** The conditions. */
+  /** The conditions that decide which branch is applied. */
   readonly compare: readonly unknown[];
   /** The operations to apply if all conditions hold. */
   readonly success: readonly unknown[];
@@ -41,13 +41,13 @@ export interface TxnFields {
   readonly failure: readonly unknown[];
 }
 
-/** The JSON of the response. */
+/** The JSON response to a transaction. */
 export interface TxnAnswer {
   /** Whether all conditions held. */
   readonly succeeded: boolean;
   /** The response to each applied operation. */
   readonly responses: readonly Readonly<Record<string, unknown>>[];
-  /** The store's revision after it. */
+  /** The store's revision after the transaction. */
   readonly revision: number;
 }
 

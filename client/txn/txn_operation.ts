@@ -15,18 +15,18 @@ export interface Written {
   readonly version: number;
 }
 
-/** A key with its value and history. */
+/** A key with its value and metadata, such as its revisions and lease. */
 export interface Entry<T = Json> extends Omit<KeyValueJson, "value"> {
-  /** The value; base64 text if `encoding` says so, for {@linkcode bytesOf}. */
+  /** The value. If `encoding` is `base64`, it is base64 text, which {@linkcode bytesOf} decodes. */
   readonly value: T;
 }
 
 /** An entry that was read. Copies of it (`{ ...entry }`) lack `raw` and `bytes`. */
 export interface StoredEntry<T = Json> extends Entry<T>, Kept {}
 
-/** An operation whose result is a `Result`. */
+/** An operation of a transaction, such as `put(…)` or `get(…)`, with the type of its result. */
 export interface TxnOperation<Result> {
-  /** Its JSON in a request. */
+  /** The operation as it is sent in a transaction's request. */
   readonly json: Readonly<Record<string, unknown>>;
   /** Converts the response into the result. */
   readonly read: (response: never) => Result;
@@ -34,7 +34,7 @@ export interface TxnOperation<Result> {
 
 /** The result of {@linkcode put}. */
 export interface PutResult<T = Json> extends Written {
-  /** Its lease, if it has one. */
+  /** The id of the key's lease, if it has one. */
   readonly lease?: string;
   /** The previous entry, if `prevKv` is set; null if there was none. */
   readonly prevKv?: StoredEntry<T> | null;
@@ -66,13 +66,13 @@ export interface IncrementResult extends Written {
 
 /** The lifetime of a key; it lives until it is deleted if nothing is given. */
 export interface Lifetime {
-  /** Whole seconds until the key is deleted. Not together with `lease`. */
+  /** Whole seconds until the key is deleted. It cannot be combined with `lease`. */
   readonly ttl?: number;
-  /** The lease to attach the key to: it is deleted when the lease ends. */
+  /** The lease to attach the key to. The key is deleted when the lease ends. */
   readonly lease?: { readonly id: string } | string;
 }
 
-/** Sets a key. */
+/** Creates a transaction operation that sets a key. */
 export function put<T = Json, Stored = T>(
   key: string,
   value: Storable<Stored>,
@@ -82,7 +82,7 @@ export function put<T = Json, Stored = T>(
   return operation("put", { key, ...valueFields(value), ...lifetimeFields(options), prevKv });
 }
 
-/** Reads a key; null if it does not exist. */
+/** Creates a transaction operation that reads a key. Its result is null if the key does not exist. */
 export function get<T = Json>(key: string): TxnOperation<StoredEntry<T> | null> {
   return {
     json: { get: { key } },
@@ -90,7 +90,7 @@ export function get<T = Json>(key: string): TxnOperation<StoredEntry<T> | null> 
   };
 }
 
-/** Deletes a key. */
+/** Creates a transaction operation that deletes a key. */
 export function remove<T = Json>(
   key: string,
   { prevKv }: { readonly prevKv?: boolean } = {},
@@ -98,7 +98,7 @@ export function remove<T = Json>(
   return operation("delete", { key, prevKv });
 }
 
-/** Deletes all keys of a selection. */
+/** Creates a transaction operation that deletes all keys of a selection. */
 export function removeAll<T = Json>(
   selection: Selection,
   { prevKv }: { readonly prevKv?: boolean } = {},
@@ -106,12 +106,12 @@ export function removeAll<T = Json>(
   return operation("delete", { ...selectionFields(selection), prevKv });
 }
 
-/** Reads the keys of a selection. */
+/** Creates a transaction operation that reads the keys of a selection. */
 export function range<T = Json>(
   selection: Selection & {
     /** The greatest number of keys, from 1 to 1,000; 100 if not given. */
     readonly limit?: number;
-    /** Whether to start at the end. */
+    /** Whether to read in descending order of the keys. */
     readonly reverse?: boolean;
     /** Whether to leave out the values. */
     readonly keysOnly?: boolean;
@@ -132,7 +132,7 @@ export interface IncrementBounds {
   readonly max?: bigint | number;
 }
 
-/** Adds to a counter; a key that does not exist counts as 0. */
+/** Creates a transaction operation that adds to a counter. A key that does not exist counts as 0. */
 export function increment(
   key: string,
   bounds: IncrementBounds = {},
@@ -162,7 +162,7 @@ export function incrementResultOf(
   return Object.defineProperty(result, "toJSON", { value: () => response });
 }
 
-/** Returns the fields of a lifetime. */
+/** Converts a key's lifetime into the request fields `ttl` and `lease`. */
 export function lifetimeFields({ ttl, lease }: Lifetime): {
   readonly ttl?: number;
   readonly lease?: string;

@@ -9,16 +9,25 @@ import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
 import type { Timers } from "../time/timers.ts";
 import { rawOf } from "../wire/raw_json.ts";
 
-/** The entries in a page whose size the node chooses. */
+/** The number of entries in a page if the request sets no limit. */
 const PAGE_SIZE_DEFAULT = 100;
-/** A node ends a page with the entry that brings it to 1 MiB, and that entry may be as large. */
+/**
+ * The largest possible page in bytes. A node ends a page with the entry that brings it to 1 MiB,
+ * and that entry may itself have 1 MiB.
+ */
 const PAGE_BYTES_MAX = 2 * 2 ** 20;
-/** The size up to which pages grow. Larger ones save little, and take long if the link turns slow. */
+/**
+ * The size in bytes up to which pages grow. Larger ones save little, and take long if the link
+ * turns slow.
+ */
 const GROWN_BYTES_MAX = 262_144;
-/** The least length of an entry's JSON, without its key and value. */
+/** The estimated overhead of an entry in a page's JSON, apart from its key and value. */
 const ENTRY_BYTES_MIN = 64;
 
-/** The clock of a client, the time limit of its requests, and the progress of its responses. */
+/**
+ * What a list needs to size its pages: the client's clock, its request timeout, and when it last
+ * received part of a large response.
+ */
 export interface PageTiming {
   readonly timers: Timers;
   readonly timeoutMs: number;
@@ -26,9 +35,10 @@ export interface PageTiming {
 }
 
 /**
- * Returns a function that reads the pages of one list. It enlarges a page only if the largest one
- * would take half the timeout at the speed of the last page: the next values may have any size.
- * It only doubles the entries, because a throttled link lets its first bytes pass at full speed.
+ * Returns a function that reads the pages of one list, and adapts their size to the link. It
+ * enlarges pages only if the largest possible page would arrive within half the timeout at the
+ * speed of the last page, since the next values may have any size. It at most doubles the number of
+ * entries each time, because a throttled link lets its first bytes pass at full speed.
  */
 export function growingPages(listPage: Kv["listPage"], client: PageTiming): Kv["listPage"] {
   let limit = PAGE_SIZE_DEFAULT;
@@ -43,7 +53,8 @@ export function growingPages(listPage: Kv["listPage"], client: PageTiming): Kv["
       : undefined;
     if (page === null) {
       limitMax = PAGE_SIZE_DEFAULT;
-      // The small page waits behind the rest of the large one, so it gets the time of as many pages.
+      // The large page is still arriving, and the small one waits behind it. So extend the timeout
+      // in proportion to the large page's size.
       if (client.connections.lastPartMs > startMs) {
         options = { ...options, timeoutMs: allowedMs * limit / PAGE_SIZE_DEFAULT };
       }

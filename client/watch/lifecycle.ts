@@ -12,25 +12,28 @@ import type { WatcherContext } from "./watcher.ts";
 export interface LifecycleContext extends WatcherContext, Pick<Reporter, "report" | "warn"> {
   /** The time limit of the client's requests. */
   readonly timeoutMs: number;
-  /** Shows a list whether a large page is still arriving. */
+  /** Tells a list whether a large page is still arriving. */
   readonly connections: Pick<Connections, "lastPartMs">;
   /** Returns the reason why requests are being retried. */
   readonly obstacle: () => Error | undefined;
 }
 
-/** The call that opens a mirror or a registration. */
+/** The options of the call that opens a mirror or a registration. */
 export interface LifecycleOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
-  /** Its name in messages, such as `mirror of "flags/"`. */
+  /** The name of the mirror or registration in messages, such as `mirror of "flags/"`. */
   readonly what: string;
-  /** The outcome of a wait that has timed out. */
+  /** The `outcome` of the `KvError` that is thrown if a wait times out. */
   readonly outcome: Outcome;
 }
 
-/** Limits or explains the wait for the start, and ends with the caller's signal or the client. */
+/**
+ * Manages the start and end of a mirror or a registration. It times out a slow start, or warns about it
+ * if there is no timeout. It ends when the caller's signal is aborted or the client is closed.
+ */
 export class Lifecycle {
-  /** Its signal is aborted at the end. */
+  /** The scope whose signal is aborted when the mirror or registration ends. */
   readonly scope: RequestScope;
-  /** A failure that the owner has reported, and that still holds it up. */
+  /** The last failure that the registration has reported, while it still blocks progress. */
   failure: Error | undefined;
   readonly #context: LifecycleContext;
   readonly #options: LifecycleOptions;
@@ -53,13 +56,16 @@ export class Lifecycle {
     return this.#hasStarted;
   }
 
-  /** The timeout of each request in a start with a time limit. Its hedging delay follows from it. */
+  /**
+   * The timeout for each request during a start that has a time limit; else empty. The hedging
+   * delay is derived from this timeout.
+   */
   get requestLimit(): Pick<RequestOptions, "timeoutMs"> {
     const limitMs = this.#hasStarted ? Infinity : timeoutMsOf(this.#options, Infinity);
     return limitMs < Infinity ? { timeoutMs: Math.min(limitMs, this.#context.timeoutMs) } : {};
   }
 
-  /** Lists the entries of a watch within that limit. */
+  /** Lists the current entries of a watch, with `requestLimit` as the timeout. */
   readonly list: WatcherContext["list"] = (watched) =>
     this.#context.list(watched, this.requestLimit);
 
@@ -69,12 +75,12 @@ export class Lifecycle {
     this.#hasStarted = true;
   }
 
-  /** Aborts the signal of the scope. */
+  /** Ends the mirror or registration, by aborting the signal of `scope`. */
   end(reason?: unknown): void {
     this.#ending.abort(reason);
   }
 
-  /** Returns the error of a wait whose time is over. */
+  /** Creates the timeout error of a wait, with the likeliest cause attached. */
   timeoutOf(timeoutMs: number): KvError {
     const { what, outcome } = this.#options;
     const message = `Gave up waiting for the ${what} after ${timeoutMs} ms`;
@@ -94,7 +100,11 @@ export class Lifecycle {
     });
   }
 
-  /** Sets a timer, and pings halfway: only that tells a node without a leader from a silent one. */
+  /**
+   * Calls `ring` after a delay, and pings all nodes halfway through it. Only a ping tells a node
+   * without a leader from a silent one, which the message needs. Returns a function that cancels
+   * both timers.
+   */
   #afterPings(delayMs: number, ring: () => void): () => void {
     const { timers, endpoints, check } = this.#context;
     const ping = () => endpoints.urls.forEach((url) => void check(url));

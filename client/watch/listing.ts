@@ -8,7 +8,7 @@ import { growingPages, type PageTiming } from "./growing_pages.ts";
 import type { WatchOptions } from "./watch_event.ts";
 import type { ListedState } from "./watcher.ts";
 
-/** Iterates over entries up to the wanted number. */
+/** Iterates over the entries of a range, page by page, up to `maxItems`. */
 export async function* entriesOf<T>(
   { listPage, timing }: { readonly listPage: Kv["listPage"]; readonly timing: PageTiming },
   options: ListOptions,
@@ -54,7 +54,7 @@ export function watchedStateOf(
   limit: ReadOptions = {},
 ): Promise<ListedState> {
   const { key, signal } = watched;
-  // No other key is between a key and the same key with a zero byte.
+  // Select a single key as a range: no other key sorts between it and the same key plus a zero byte.
   const selection = key === undefined ? watched : { start: key, end: `${key}\0` };
   return stateOf(listPage, selection, signal === undefined ? limit : { ...limit, signal });
 }

@@ -11,27 +11,33 @@ import { Lifecycle, type LifecycleContext } from "./lifecycle.ts";
 import type { WatchEvent } from "./watch_event.ts";
 import { follow } from "./watcher.ts";
 
-/** Options of a mirror. */
+/** The limits of the wait for a mirror's first load. */
 export interface MirrorOptions {
   /** The longest wait for the first state, in milliseconds; no limit if not given. */
   readonly timeoutMs?: number;
-  /** Ends the wait for the first state, which then rejects with the signal's reason. It later closes the mirror. */
+  /**
+   * Aborts the wait for the first state, which then rejects with the signal's reason. If it is
+   * aborted after that, it closes the mirror.
+   */
   readonly signal?: AbortSignal;
 }
 
-/** The values of a prefix at one revision, by their names without it, in the order of the names. It never changes. */
+/**
+ * An immutable snapshot of a mirror at one revision. It maps each key, without the prefix, to its
+ * value, in the order of the keys.
+ */
 export interface MirrorState<T = Json> extends ReadonlyMap<string, T> {
-  /** The revision. */
+  /** The revision of the store that this snapshot shows. */
   readonly revision: number;
   /** Returns the entry of a name, with its exact value and its revisions; undefined if there is none. */
   entry(name: string): StoredEntry<T> | undefined;
 }
 
-/** The keys that a mirror copies. */
+/** The prefix that a mirror copies, and how it validates the entries. */
 export interface MirrorSource<T> extends MirrorOptions {
   readonly prefix: string;
   /**
-   * Returns an entry with its type; null to treat its key as missing.
+   * Validates and converts an entry. Returns null to treat its key as missing.
    *
    * @throws {SchemaError} if the mirror must not show a state with this entry
    */
@@ -41,7 +47,7 @@ export interface MirrorSource<T> extends MirrorOptions {
   ) => Promise<StoredEntry<T> | null>;
 }
 
-/** The time that copies and their readers may take before the event loop gets a turn. */
+/** The longest time that `states()` and its consumers may run before they yield to the event loop. */
 const BUSY_MS_MAX = 5;
 
 /**
@@ -67,25 +73,28 @@ export class Mirror<T = Json> implements AsyncDisposable {
   #entries = new Map<string, StoredEntry<T>>();
   /** The revision of the last change. */
   #revision = 0;
-  /** The copy of the entries that readers get; null until one asks for it. */
+  /** The cached snapshot that `state` returns. Null after a change, until it is next read. */
   #state: MirrorState<T> | null = null;
   #confirmedMs = 0;
   /** The changes that readers do not see yet; null for a deletion. */
   readonly #pending = new Map<string, StoredEntry<T> | null>();
-  /** Whether those replace all entries. */
+  /** Whether the pending changes replace all entries, after a `reset` event. */
   #isReset = false;
-  /** The values of the store that hold the pending changes back. */
+  /**
+   * The errors of stored values that do not match the schema, by name. Pending changes are not
+   * published while there are any.
+   */
   readonly #invalid = new Map<string, SchemaError>();
-  /** Resolves at the next change, invalid value or end. */
+  /** Resolves when the mirror next changes, finds an invalid value, or is closed. */
   #changed = deferred();
-  /** The duration of the last copy. */
+  /** How long it took to build the last snapshot. */
   #copyMs = 0;
-  /** The time that readers have taken since their last pause. */
+  /** The time that `states()` and its consumers have run since they last yielded to the event loop. */
   #busyMs = 0;
-  /** The pause that they share; null between two. */
+  /** The pause that all `states()` iterators share; null while none is in progress. */
   #pausing: Promise<void> | null = null;
 
-  /** Resolves once the mirror is loaded. */
+  /** Creates a mirror, and resolves once it has loaded its first state. */
   static async open<T>(context: LifecycleContext, source: MirrorSource<T>): Promise<Mirror<T>> {
     const mirror = new Mirror(context, source);
     await Promise.race([mirror.#changed.promise, mirror.#follow()]);
@@ -117,14 +126,14 @@ export class Mirror<T = Json> implements AsyncDisposable {
     return this.#entries.get(name)?.value;
   }
 
-  /** The present state. The first read after a change copies all entries. */
+  /** An immutable snapshot of the current state. The first read after a change copies all entries. */
   get state(): MirrorState<T> {
     return this.#state ??= this.#copy();
   }
 
   /**
-   * The milliseconds since a node with a leader last confirmed the state. That happens every five seconds,
-   * so a much higher age means an outage, a refused token or an invalid value.
+   * The milliseconds since a node with a leader last confirmed that the mirror is current. That happens
+   * every five seconds, so a much higher age means an outage, a refused token or an invalid value.
    */
   get ageMs(): number {
     return this.#context.timers.nowMs() - this.#confirmedMs;
@@ -171,7 +180,8 @@ export class Mirror<T = Json> implements AsyncDisposable {
    */
   close(): Promise<void> {
     this.#lifecycle.end();
-    // The watch may be waiting for a callback of a collection, which may be the caller.
+    // Do not wait for the watch to end: it may be waiting for a collection's callback that called
+    // `close`.
     return Promise.resolve();
   }
 
@@ -180,7 +190,10 @@ export class Mirror<T = Json> implements AsyncDisposable {
     return this.close();
   }
 
-  /** Watches until the end. A failure before the first state ends the mirror. */
+  /**
+   * Applies watch events until the mirror is closed. A failure before the first load closes it, and
+   * later ones are retried.
+   */
   async #follow(): Promise<void> {
     const { random, report } = this.#context;
     const { signal } = this.#scope;
@@ -234,7 +247,10 @@ export class Mirror<T = Json> implements AsyncDisposable {
     }
   }
 
-  /** Shows the pending changes, which complete a revision, unless one of its values is invalid. */
+  /**
+   * Applies the pending changes, which complete a revision, so that readers see them. Does not
+   * apply them while any value is invalid.
+   */
   #publish(revision: number, { isConfirmed }: { readonly isConfirmed: boolean }): void {
     this.#scope.signal.throwIfAborted();
     if (this.#invalid.size > 0) return this.#wake();
@@ -258,7 +274,10 @@ export class Mirror<T = Json> implements AsyncDisposable {
     this.#changed = deferred();
   }
 
-  /** Queued changes arrive in microtasks, so only a timer lets the rest of the program run. */
+  /**
+   * Yields to the event loop for as long as the last snapshot took. Queued changes arrive in
+   * microtasks, so only a timer lets the rest of the program run.
+   */
   async #pause(): Promise<void> {
     await this.#scope.sleep(this.#copyMs).catch(() => {});
     this.#busyMs = 0;

@@ -1,12 +1,13 @@
-// Keeps a watch within the client's store, and lets the client learn from it as from a request.
+// Keeps a watch within the client's store, and feeds its messages to discovery, like the response
+// to a request.
 
 import type { Discovery } from "../nodes/discovery.ts";
 import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
 import { type OpenWatch, WatchBroken } from "../connection/watch_stream.ts";
 
 /**
- * Opens watches that end as soon as their node proves to belong to another store. The caller must abort
- * the signal of each watch in the end.
+ * Wraps `open` so that a watch ends as soon as its node turns out to belong to another store. The
+ * caller must abort the signal of each watch when it is done.
  */
 export function ownStoreWatch(
   open: OpenWatch,

@@ -6,7 +6,7 @@ import type { StoredEntry } from "../txn/txn_operation.ts";
 
 /** A key was set. */
 export interface PutEvent<T = Json> {
-  /** The kind of event. */
+  /** Identifies the event as a write of a key. */
   readonly type: "put";
   /** The revision of the change. All events of a revision come together. */
   readonly revision: number;
@@ -18,11 +18,11 @@ export interface PutEvent<T = Json> {
 
 /** A key was deleted, or its lease ended. */
 export interface DeleteEvent<T = Json> {
-  /** The kind of event. */
+  /** Identifies the event as a deletion of a key. */
   readonly type: "delete";
   /** The revision of the change. */
   readonly revision: number;
-  /** The key. */
+  /** The key that was deleted. */
   readonly key: string;
   /** The previous entry, if `prevKv` is set. */
   readonly prevKv?: StoredEntry<T> | null;
@@ -33,19 +33,19 @@ export interface DeleteEvent<T = Json> {
  * and the next event if the revisions in between were compacted.
  */
 export interface ResetEvent<T = Json> {
-  /** The kind of event. */
+  /** Identifies the event as a replacement of all entries. */
   readonly type: "reset";
   /** The revision of these entries. */
   readonly revision: number;
-  /** All watched keys, in their order. */
+  /** The current entries of all watched keys, sorted by key. */
   readonly entries: readonly StoredEntry<T>[];
 }
 
-/** All events up to a revision have been yielded. */
+/** A progress event: all events up to its revision have been yielded. */
 export interface BookmarkEvent {
-  /** The kind of event. */
+  /** Identifies the event as a progress mark. */
   readonly type: "bookmark";
-  /** The revision. */
+  /** The revision up to which all events have been yielded. */
   readonly revision: number;
 }
 
@@ -56,13 +56,15 @@ export type WatchEvent<T = Json> =
   | ResetEvent<T>
   | BookmarkEvent;
 
-/** The position of a watch: an event, or its revision and key. */
+/** The position after which a watch resumes. Pass the last handled event, or its revision and key. */
 export interface EventPlace {
   /** The event's revision. */
   readonly revision: number;
-  /** The key that was deleted, or the key of any event. */
+  /**
+   * The event's key. A `delete` event has this field; for a `put` event, `entry` may be given instead.
+   */
   readonly key?: string;
-  /** The entry that was put. */
+  /** The entry of a `put` event, of which only the key is used. */
   readonly entry?: { readonly key: string };
 }
 
@@ -79,7 +81,7 @@ export interface EventPlace {
  * ```
  */
 export interface WatchOptions extends Selection {
-  /** A single key to watch. Not together with `prefix`, `start` and `end`. */
+  /** A single key to watch. It cannot be combined with `prefix`, `start` or `end`. */
   readonly key?: string;
   /**
    * Continues after this event, the last one that was handled. If it is null or not given, the

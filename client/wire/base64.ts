@@ -1,6 +1,6 @@
 // Base64 in all runtimes. Node 20 lacks the methods of `Uint8Array`.
 
-/** Encodes bytes. */
+/** Encodes bytes as base64. */
 export function base64Of(bytes: Uint8Array): string {
   const native = (bytes as { toBase64?(): string }).toBase64?.();
   if (native) return native;
@@ -9,7 +9,7 @@ export function base64Of(bytes: Uint8Array): string {
   return btoa(binary);
 }
 
-/** Decodes bytes. */
+/** Decodes base64 text into bytes. */
 export function bytesOfBase64(text: string): Uint8Array {
   const binary = atob(text);
   const bytes = new Uint8Array(binary.length);

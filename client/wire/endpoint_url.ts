@@ -15,7 +15,7 @@ export function parseEndpoint(text: string): string {
   return url;
 }
 
-/** Does the same, and returns null for any other text. */
+/** Like {@linkcode parseEndpoint}, but returns null instead of throwing. */
 export function tryParseEndpoint(text: string): string | null {
   if (!URL.canParse(text)) return null;
   const url = new URL(text);

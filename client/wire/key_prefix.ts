@@ -2,7 +2,7 @@
 
 import { keepRaw, type RawValue } from "./raw_json.ts";
 
-/** The beginning that all keys of a collection or a namespace have in the store. */
+/** The prefix that all keys of a collection or a namespace have in the store. */
 export class KeyPrefix {
   readonly text: string;
 
@@ -10,7 +10,7 @@ export class KeyPrefix {
     this.text = text;
   }
 
-  /** Returns the key of the store. */
+  /** Returns the full key in the store for a relative key. */
   add(key: string): string {
     return this.text + key;
   }
@@ -20,7 +20,10 @@ export class KeyPrefix {
     return key.slice(this.text.length);
   }
 
-  /** Copies an entry or a result, with its relative key and its exact value. */
+  /**
+   * Copies an entry or a result with the prefix removed from its key. The copy keeps the
+   * non-enumerable `raw` and `bytes`.
+   */
   removeFrom<T extends { readonly key: string; readonly raw?: RawValue }>(entry: T): T {
     const copy = { ...entry, key: this.remove(entry.key) };
     return entry.raw === undefined ? copy : keepRaw(copy, entry.raw);

@@ -1,10 +1,11 @@
-// Decides whether a request that `fetch` rejected was sent. The standard has no field for it, so
-// this reads what each runtime adds. In doubt the request may have been sent. An error tells only of the
-// last copy of a request; `connection/resending.ts` covers earlier ones.
+// Decides whether a request that `fetch` rejected was sent. The standard has no field for that, so
+// this reads the details that each runtime adds. If they are unclear, it assumes that the request
+// may have been sent. An error describes only the last copy of a resent request;
+// `connection/resending.ts` covers earlier ones.
 
 import { isError } from "../kv_error.ts";
 
-/** System calls of Node that run before a byte is sent. */
+/** The system calls whose failure, in a Node error, proves that no byte was sent. */
 const SYSCALLS_BEFORE_SENDING: readonly unknown[] = ["connect", "getaddrinfo"];
 
 /** Returns `refused` for a request that was certainly not sent, else `lost`. */

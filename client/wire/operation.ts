@@ -25,16 +25,18 @@ export interface OperationRequest {
   readonly fields: OperationFields;
   /** The encoded request of an operation of KV Connect. */
   readonly message?: Uint8Array;
-  /** Whether that request is small enough for a WebSocket, and its response probably is too. */
+  /**
+   * Whether the KV Connect request is small enough for a WebSocket, and its response probably is too.
+   */
   readonly isSmall?: boolean;
 }
 
-/** Whether an operation may be sent as one message, instead of over HTTP. */
+/** Whether an operation may be sent as a WebSocket message, instead of over HTTP. */
 export function isMessage({ op, isSmall }: OperationRequest): boolean {
   return isSmall ?? isSocketOperation(op);
 }
 
-/** Returns the fields of that message. */
+/** Returns the fields of the WebSocket message that carries an operation. */
 export function messageFieldsOf(
   { op, fields, message }: OperationRequest,
   timeoutMs: number | undefined,
@@ -45,10 +47,10 @@ export function messageFieldsOf(
   return all;
 }
 
-/** The preferred endpoint of a request: stale reads do not need the leader. */
+/** Which node a request should go to: the leader, or any node, as for stale reads. */
 export type Preference = "leader" | "any";
 
-/** An operation, and the check of its response. */
+/** An operation to send, with the validator of its response and the node that it prefers. */
 export interface Call<T> extends OperationRequest {
   readonly check: Check<T>;
   readonly prefer: Preference;
@@ -56,11 +58,11 @@ export interface Call<T> extends OperationRequest {
   readonly kind?: "idempotent_write" | "admin";
   /** The time to live of a lease in milliseconds, if the call is part of its renewal. */
   readonly renewsTtlMs?: number;
-  /** Called with the response that the caller gets, and its endpoint. */
+  /** Called with the successful response, and the endpoint that it came from. */
   readonly onServed?: (endpoint: string, response: unknown) => void;
 }
 
-/** Returns the call of an operation that has a JSON response. */
+/** Builds the {@linkcode Call} of an operation that has a JSON response. */
 export function callOf<Name extends OperationName>(
   op: Name,
   request: RequestOf<Name>,
@@ -90,12 +92,13 @@ export function fieldsIn<Name extends OperationName>(op: Name, options: object):
   return Object.fromEntries(fields) as RequestOf<Name>;
 }
 
-/** The time for which a node's status waits for a silent member, unless it is told another. */
+/** How long a node's `status` waits for a silent member if the request has no timeout. */
 const STATUS_MS = 1_000;
 
-/** Whether the client tells the node this time limit for an operation. */
+/** Whether the client should send this timeout to the node along with an operation. */
 export function isTimed(op: OperationName, limitMs: number): boolean {
-  // A status uses up its limit if a member is silent, so the client only shortens it.
+  // `status` waits for its whole timeout if a member is silent, so only send one that shortens the
+  // wait.
   return op === "status" ? limitMs < STATUS_MS : locationsOf(op).has("timeout");
 }
 
@@ -111,7 +114,7 @@ export interface HttpRequest {
 /**
  * Returns the HTTP request of an operation.
  *
- * @param options `isKeyInQuery` keeps every key out of the path.
+ * @param options `isKeyInQuery` puts the key into the query string instead of the path.
  */
 export function httpRequestOf(
   { op, fields, message }: OperationRequest,
@@ -147,7 +150,7 @@ export function httpRequestOf(
 
 const locations: Partial<Record<OperationName, ReadonlyMap<string, FieldLocation>>> = {};
 
-/** Returns the place of each field of an operation in an HTTP request. */
+/** Returns where each field of an operation goes in an HTTP request: path, query, header or body. */
 export function locationsOf(op: OperationName): ReadonlyMap<string, FieldLocation> {
   return locations[op] ??= new Map(requestFieldsOf(op).map((each) => [each.name, each.location]));
 }

@@ -20,9 +20,9 @@ import { bytesOfBase64 } from "./base64.ts";
  * ```
  */
 export class RawValue {
-  /** Its JSON text with all digits; for bytes, a string with their base64. */
+  /** The value's JSON text with all digits. For bytes, it is a JSON string with their base64. */
   readonly json: string;
-  /** Present if the value is bytes. */
+  /** `base64` if the value is bytes; otherwise undefined. */
   readonly encoding: "base64" | undefined;
 
   static {
@@ -77,34 +77,40 @@ export function parseResponse(text: string): unknown {
 /** The exact value and bytes of an entry that was read. */
 export interface Kept {
   /**
-   * The exact value, while `value` is its JavaScript form. Putting it under another key stores the
-   * same value.
+   * The value exactly as it is stored, whereas `value` is its parsed JavaScript form. Putting `raw`
+   * under another key stores an identical value.
    */
   readonly raw: RawValue;
   /** The stored bytes. */
   readonly bytes: Uint8Array;
 }
 
-/** Adds the exact value to an entry. */
+/** Adds the non-enumerable properties `raw` and `bytes` to an entry, and returns the entry. */
 export function keepRaw<T extends object>(holder: T, raw: RawValue): T & Kept {
   Object.defineProperty(holder, "raw", { value: raw });
   return Object.defineProperty(holder, "bytes", BYTES) as T & Kept;
 }
 
-/** All entries share one getter, so that the engine gives them one shape. */
+/**
+ * The property descriptor of `bytes`. All entries share this getter, so that the JavaScript engine
+ * gives them one hidden class.
+ */
 const BYTES = {
   get(this: Kept): Uint8Array {
     return this.raw.bytes;
   },
 };
 
-/** Returns the exact value of an entry, or its value as JSON if it is a copy. */
+/**
+ * Returns the exact stored value of an entry. For a copy that has lost `raw`, it serializes `value`
+ * instead.
+ */
 export function rawOf(entry: Pick<KeyValueJson, "value" | "encoding">): RawValue {
   if ("raw" in entry && entry.raw instanceof RawValue) return entry.raw;
   return new RawValue(JSON.stringify(entry.value), entry.encoding);
 }
 
-/** Returns the JSON text of a request, with all exact values. */
+/** Serializes a request like `JSON.stringify`, but writes each `RawValue` with its exact text. */
 export function messageText(part: unknown): string {
   if (part instanceof RawValue) return part.json;
   if (typeof part !== "object" || part === null) return JSON.stringify(part);
@@ -162,7 +168,8 @@ export function isBytes(value: unknown): value is Uint8Array {
 /**
  * Returns the JSON text of a value, and whether `JSON.stringify` returns the same text.
  *
- * @param numbers The texts of some numbers: {@linkcode numbersIn}.
+ * @param numbers The exact text to write for numbers that a double cannot hold, from
+ *   {@linkcode numbersIn}.
  * @throws {TypeError} if JSON cannot express it
  */
 export function jsonOf(
@@ -203,14 +210,17 @@ function notJson(value: unknown): TypeError {
   return new TypeError(`Cannot store a value: JSON cannot represent ${name}`);
 }
 
-/** The key of -0, which a map does not distinguish from 0. */
+/** Stands for -0 as a map key, since a `Map` does not distinguish -0 from 0. */
 const MINUS_ZERO = Symbol("-0");
-/** The text of a double that stands for two different numbers. */
+/** Marks, in the map of {@linkcode numbersIn}, a double to which two different stored numbers round. */
 const AMBIGUOUS = "";
-/** A double keeps every number with this many digits. */
+/** The number of decimal digits that a double always preserves. */
 const DIGITS_KEPT = 15;
 
-/** Returns the numbers of a text that a double changes, by their doubles. */
+/**
+ * Finds the numbers in a JSON text that would lose digits as doubles. Maps each double to its
+ * original text.
+ */
 export function numbersIn(json: string): ReadonlyMap<unknown, string> {
   const numbers = new Map<unknown, string>();
   // Most texts have no such number.

@@ -11,7 +11,7 @@ import {
 import type { WatchMessage } from "./watch_message.ts";
 import { parseResponse } from "./raw_json.ts";
 
-/** Whether a parsed response is a `T`. */
+/** A type guard that validates a parsed response. */
 export type Check<T> = (value: unknown) => value is T;
 
 type Predicate = (value: unknown) => boolean;
@@ -29,7 +29,10 @@ const PRIMITIVES: Readonly<Record<keyof PrimitiveTypes, Predicate>> = {
 
 const predicates = new Map<Shape, Predicate>();
 
-/** Whether a value has a shape. The shape is a constant: its check is compiled once, and kept. */
+/**
+ * Whether a value matches a shape from the API's table. Pass only constant shapes, since the
+ * validator of each is compiled once and cached.
+ */
 export function hasShape<const S extends Shape>(value: unknown, shape: S): value is TypeOf<S> {
   let predicate = predicates.get(shape);
   if (predicate === undefined) predicates.set(shape, predicate = compile(shape));
@@ -69,7 +72,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null;
 }
 
-/** Whether a response is a stream, of any realm. */
+/** Whether a response body is a `ReadableStream`, even one of another JavaScript realm. */
 export function isStream(body: unknown): body is ReadableStream<Uint8Array> {
   return isObject(body) && typeof body.getReader === "function";
 }
@@ -87,18 +90,24 @@ const FAILURE = {
   compactRevision: "integer?",
 } as const;
 
-/** Whether a value is a failure. Its own fields decide about retries, so its code may be unknown. */
+/**
+ * Whether a value is the `error` object of a failed response. Unknown codes are accepted, since
+ * `retryable` and `outcome` decide about retries.
+ */
 export function isFailure(value: unknown): value is FailureBody["error"] {
   return hasShape(value, FAILURE) && /^[a-z_]+$/.test(value.code) &&
     (value.outcome === "not_applied" || value.outcome === "unknown");
 }
 
-/** Whether a value is the body of a failure. */
+/** Whether a value is the JSON body of an error response. */
 export function isFailureBody(value: unknown): value is FailureBody {
   return isObject(value) && isFailure(value.error);
 }
 
-/** Parses JSON; returns undefined for any other text, which has no shape. */
+/**
+ * Parses a JSON response, keeping exact values. Returns undefined if the text is not JSON, which
+ * then fails every shape check.
+ */
 export function parseJson(text: string): unknown {
   try {
     return parseResponse(text);

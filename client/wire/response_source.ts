@@ -1,19 +1,19 @@
 // The node that sent a response, as it describes itself.
 
-/** The node that sent a response. */
+/** The identity of the node that sent a response, and its view of the cluster. */
 export interface ResponseSource {
   readonly nodeId: string | null;
-  /** The leader it follows. */
+  /** The id of the leader that the node follows; null if it knows none. */
   readonly leaderId: string | null;
-  /** The id of its cluster; null or undefined if it does not say. */
+  /** The id of the node's cluster; null or undefined if the node does not report it. */
   readonly clusterId?: string | null;
-  /** The id of its store; null or undefined if it does not say. */
+  /** The id of the node's store; null or undefined if the node does not report it. */
   readonly storeId?: string | null;
-  /** The log index of its member list; null or undefined if it does not say. */
+  /** The log index of the node's member list; null or undefined if the node does not report it. */
   readonly membersIndex?: number | null;
 }
 
-/** Returns the node that the headers of a response name. */
+/** Reads the responding node's identity from the `RaftKV-*` headers. */
 export function sourceOf(headers: Headers): ResponseSource {
   const index = headers.get("RaftKV-Members-Index");
   return {

@@ -6,12 +6,15 @@ import type { ResponseSource } from "./response_source.ts";
 
 type StoredEntry = KeyValueJson & Kept;
 
-/** A message of a node to a watch. */
+/** A message that a watch receives from its node. */
 export type WatchMessage =
   | {
     readonly type: "opened";
     readonly from: ResponseSource;
-    /** Whether the node announces each change of `from` on this connection. */
+    /**
+     * Whether the node announces changes of its leader, members or store id on this connection, as
+     * it does on a WebSocket.
+     */
     readonly isAnnounced: boolean;
   }
   | {
@@ -21,7 +24,7 @@ export type WatchMessage =
   }
   | TypeOf<"WatchBookmark | WatchCompacted">;
 
-/** An event in a message. */
+/** A put or delete in an `events` message of a watch. */
 export type WatchMessageEvent =
   | { readonly type: "put"; readonly kv: StoredEntry; readonly prevKv?: StoredEntry | null }
   | { readonly type: "delete"; readonly key: string; readonly prevKv?: StoredEntry | null };
