@@ -19,7 +19,7 @@ export interface UpdaterContext {
   readonly timers: Timers;
   readonly random: () => number;
   /** Returns the reason why the client's requests are being retried, for the message of a timeout. */
-  readonly obstacle: () => Error | undefined;
+  readonly waitReason: () => Error | undefined;
   /** The timeout of an update whose options have none, in milliseconds. */
   readonly timeoutMs: number;
   /** Aborted when the client is closed. */
@@ -43,7 +43,7 @@ const CONFLICTS_COUNTED_MAX = 4;
  * Clients that contend for a key queue up at the store, so that duration shows how many they are.
  * Spreading their retries this widely lets most of them succeed without a conflict.
  */
-const CROWD_SPREAD = 6;
+const CONTENTION_SPREAD_FACTOR = 6;
 /**
  * The greatest share of an update's remaining time that one pause for contention may take. With a
  * smaller share, many contending clients would eventually overload the store.
@@ -74,11 +74,11 @@ export class Updater {
 
   /** Implements {@linkcode Kv.update}. */
   async update<T>(key: string, change: Change<T>, options: PutOptions): Promise<PutAnswer> {
-    const { timers, closed, obstacle, prefix = "" } = this.#context;
+    const { timers, closed, waitReason, prefix = "" } = this.#context;
     const fullKey = prefix + key;
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
     const limiter = this.#limiters.get(fullKey) ??
-      new Limiter({ timers, obstacle, slots: 1, holdMsMax: HOLD_MS_MAX });
+      new Limiter({ timers, waitReason, slots: 1, holdMsMax: HOLD_MS_MAX });
     this.#limiters.set(fullKey, limiter);
     try {
       return await limiter.run({ timeoutMs, signal: options.signal }, async (leftMs) => {
@@ -111,9 +111,12 @@ export class Updater {
         const isOvertaken = error instanceof KvError && error.code === "precondition_failed";
         slowestMs = Math.max(slowestMs, readMs + scope.elapsedMs - sentMs);
         const leftMs = Math.min(scope.remainingMs, TIMEOUT_MS_DEFAULT);
-        const crowdMs = Math.min(CROWD_SPREAD * slowestMs, PAUSE_SHARE_MAX * leftMs);
+        const contentionMs = Math.min(
+          CONTENTION_SPREAD_FACTOR * slowestMs,
+          PAUSE_SHARE_MAX * leftMs,
+        );
         const usualMs = backoffMs(Math.min(conflicts, CONFLICTS_COUNTED_MAX), 1);
-        const pauseMs = random() * Math.max(usualMs, crowdMs);
+        const pauseMs = random() * Math.max(usualMs, contentionMs);
         if (!isOvertaken || pauseMs >= scope.remainingMs) throw error;
         await scope.sleep(pauseMs);
       }

@@ -10,7 +10,7 @@ import {
   type SkipReason,
   skipReasonOf,
 } from "./plan_rollback.ts";
-import { asOneChange, type BulkOptions, forEachConcurrently, type Send } from "./send.ts";
+import { type BulkOptions, forEachConcurrently, type Send, withCombinedOutcome } from "./send.ts";
 
 /** The result of a rollback. */
 export interface RollbackResult {
@@ -38,7 +38,7 @@ export const ROLLBACK_BATCH: BatchLimits<Write> = {
 /**
  * The number of transactions in flight: enough to hide round trips, but not crowd out other clients.
  */
-const WIDTH = 4;
+const CONCURRENCY = 4;
 
 /**
  * Writes the changes of a plan as new revisions. If it fails, some of the changes may have been
@@ -49,7 +49,7 @@ export function applyRollback(
   plan: RollbackPlan,
   options: BulkOptions = {},
 ): Promise<RollbackResult> {
-  return asOneChange(send, (send) => writeBatches(send, plan, options));
+  return withCombinedOutcome(send, (send) => writeBatches(send, plan, options));
 }
 
 async function writeBatches(
@@ -82,7 +82,7 @@ async function writeBatches(
     onProgress?.(restored + skipped.length - plan.skipped.length);
   };
   const batches = batchesOf(plan.changes, ROLLBACK_BATCH);
-  await forEachConcurrently(batches, { width: WIDTH, signal, work });
+  await forEachConcurrently(batches, { width: CONCURRENCY, signal, work });
   return { restored, skipped, revision };
 }
 

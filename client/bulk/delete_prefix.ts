@@ -3,7 +3,13 @@
 import type { TypeOf } from "@raftkv/core/api";
 import { orNull } from "../kv_error.ts";
 import { under } from "../txn/selection.ts";
-import { asOneChange, type BulkOptions, KEY_BYTES_MAX, PAGE_KEYS, type Send } from "./send.ts";
+import {
+  type BulkOptions,
+  KEY_BYTES_MAX,
+  PAGE_KEYS,
+  type Send,
+  withCombinedOutcome,
+} from "./send.ts";
 
 /** The result of the deletion of a prefix. */
 export interface PrefixDeleted {
@@ -28,7 +34,7 @@ export function deletePrefix(
   prefix: string,
   options: BulkOptions = {},
 ): Promise<PrefixDeleted> {
-  return asOneChange(send, (send) => deleteInBatches(send, prefix, options));
+  return withCombinedOutcome(send, (send) => deleteInBatches(send, prefix, options));
 }
 
 async function deleteInBatches(

@@ -127,7 +127,8 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
     if (isSame(past, present) || isSame(past, undone)) continue;
     const kind = past === null ? "delete" : present === null ? "create" : "update";
     const change = { key, kind, past, modRevision: present?.modRevision ?? 0 } as const;
-    const reason = claimOn(key, { past, present, undone, includeLeased }) ?? obstacleOf(change);
+    const reason = conflictReasonOf(key, { past, present, undone, includeLeased }) ??
+      unwritableReasonOf(change);
     if (reason === null) changes.push(change);
     else skipped.push({ key, reason });
   }
@@ -149,7 +150,7 @@ type ListedEntry = PastEntry & { readonly modRevision?: number };
  * Returns why a rollback must skip a key that somebody else is using: it belongs to a lock, changed
  * after `until`, or has a lease. Returns null otherwise. `undone` is the key's entry at `until`.
  */
-function claimOn(
+function conflictReasonOf(
   key: string,
   { past, present, undone, includeLeased }:
     & Record<"past" | "present" | "undone", ListedEntry | null>
@@ -187,7 +188,7 @@ function isSame(a: PastEntry | null, b: PastEntry | null): boolean {
  * Returns why the native API would refuse to write a change, or null. That can happen because
  * etcd's API and Deno KV accept keys and values that the native API does not.
  */
-function obstacleOf({ key, past }: RollbackChange): SkipReason | null {
+function unwritableReasonOf({ key, past }: RollbackChange): SkipReason | null {
   if (!key.isWellFormed()) return "not_text";
   const exceeds = (text: string, bytesMax: number) =>
     3 * text.length > bytesMax && encoder.encode(text).length > bytesMax;

@@ -55,7 +55,10 @@ export async function forEachConcurrently<T>(
  * Runs work that sends many requests, and corrects the outcome of its error. The error stays
  * `not_applied` only if none of the writes can have had an effect, and otherwise becomes `unknown`.
  */
-export async function asOneChange<T>(send: Send, work: (send: Send) => Promise<T>): Promise<T> {
+export async function withCombinedOutcome<T>(
+  send: Send,
+  work: (send: Send) => Promise<T>,
+): Promise<T> {
   let mayBeApplied = false;
   const isNotApplied = (error: unknown): error is KvError =>
     error instanceof KvError && error.outcome === "not_applied";

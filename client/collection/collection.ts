@@ -226,7 +226,7 @@ export class Collection<Input, Output> {
     return Mirror.open(this.#watching, {
       ...options,
       prefix: this.#prefix.text,
-      convert: (entry, { isLoaded }) => this.#valid(entry, { isThrowInvalid: isLoaded }),
+      convert: (entry, { isLoaded }) => this.#valid(entry, { catchesAll: isLoaded }),
     });
   }
 
@@ -263,14 +263,14 @@ export class Collection<Input, Output> {
    */
   async #valid(
     entry: Entry,
-    { isReported = true, isThrowInvalid = false } = {},
+    { isReported = true, catchesAll = false } = {},
   ): Promise<StoredEntry<Output> | null> {
     const onInvalid = this.#onInvalid;
     try {
       return await this.#typed(entry);
     } catch (thrown) {
       const isInvalid = thrown instanceof SchemaError;
-      if (!isInvalid && !isThrowInvalid) throw thrown;
+      if (!isInvalid && !catchesAll) throw thrown;
       const error = isInvalid ? thrown : schemaErrorOf(this.#prefix.remove(entry.key), thrown);
       if (onInvalid === undefined) throw error;
       if (isReported) await onInvalid(error);

@@ -25,7 +25,7 @@ const CALL_MS_MAX = 15_000;
 const REFUSALS_MAX = 2;
 
 /** Describes an attempt whose token a node has refused. */
-interface Use {
+interface RefusedAttempt {
   /** The client's token at the start of the attempt. */
   readonly used: string | undefined;
   /** The number of consecutive refusals of the request, including this one. */
@@ -41,10 +41,10 @@ export class AccessToken {
   isPending = false;
   readonly #source: Exclude<TokenSource, string> | undefined;
   readonly #timers: Timers;
-  #asking: Promise<void> | undefined;
-  #askedMs = -Infinity;
+  #pendingCall: Promise<void> | undefined;
+  #lastCallMs = -Infinity;
   /** Why the last call of the token function failed, as a suffix for an error message; else empty. */
-  #trouble = "";
+  #failureSuffix = "";
   #cancelTimer = () => {};
 
   /** @throws {TypeError} if the token cannot be sent */
@@ -74,11 +74,13 @@ export class AccessToken {
    */
   async afterRefusal(
     refusal: AttemptFailure,
-    { used, refusals, scope }: Use,
+    { used, refusals, scope }: RefusedAttempt,
   ): Promise<AttemptFailure> {
     if (this.#source === undefined || refusals > REFUSALS_MAX) return refusal;
     if (this.current === used) await this.#renew(scope);
-    if (this.current === used) return { ...refusal, message: refusal.message + this.#trouble };
+    if (this.current === used) {
+      return { ...refusal, message: refusal.message + this.#failureSuffix };
+    }
     return { ...refusal, retryable: true } as AttemptFailure;
   }
 
@@ -88,17 +90,17 @@ export class AccessToken {
   }
 
   #renew(scope: RequestScope): Promise<void> {
-    this.#asking ??= this.#ask().finally(() => this.#asking = undefined);
-    return scope.waitFor(this.#asking, scope.remainingMs);
+    this.#pendingCall ??= this.#callTokenFunction().finally(() => this.#pendingCall = undefined);
+    return scope.waitFor(this.#pendingCall, scope.remainingMs);
   }
 
-  async #ask(): Promise<void> {
-    const pauseMs = this.#askedMs + PAUSE_MS - this.#timers.nowMs();
+  async #callTokenFunction(): Promise<void> {
+    const pauseMs = this.#lastCallMs + PAUSE_MS - this.#timers.nowMs();
     if (pauseMs > 0) {
       await new Promise<void>((end) => this.#cancelTimer = this.#timers.after(pauseMs, end));
     }
     // The first call is not caused by a refusal, so the second call need not wait for `PAUSE_MS`.
-    if (!this.isPending) this.#askedMs = this.#timers.nowMs();
+    if (!this.isPending) this.#lastCallMs = this.#timers.nowMs();
     const source = this.#source!;
     const overdue = new Promise<never>((_, reject) => {
       this.#cancelTimer = this.#timers.after(
@@ -108,9 +110,11 @@ export class AccessToken {
     });
     try {
       this.current = parseToken(await Promise.race([source(), overdue]));
-      this.#trouble = "";
+      this.#failureSuffix = "";
     } catch (error) {
-      this.#trouble = ` (the token function failed${isError(error) ? `: ${error.message}` : ""})`;
+      this.#failureSuffix = ` (the token function failed${
+        isError(error) ? `: ${error.message}` : ""
+      })`;
     }
     this.#cancelTimer();
     this.isPending = false;

@@ -48,7 +48,7 @@ export type AttemptFailure =
   };
 
 /** Creates the failure of an attempt that has waited `silentMs` without a response. */
-export function silence(silentMs: number): AttemptFailure {
+export function silenceFailure(silentMs: number): AttemptFailure {
   return { kind: "lost", message: `No response within ${Math.round(silentMs)} ms`, silentMs };
 }
 
@@ -58,7 +58,7 @@ export function noResponse(failure: AttemptFailure): AttemptResult {
 }
 
 /** Creates the failure of an attempt that reached a node of a different store than the client's. */
-export function otherStore(outcome: Outcome): AttemptFailure {
+export function otherStoreFailure(outcome: Outcome): AttemptFailure {
   const message = "The node belongs to another store";
   return { kind: outcome === "unknown" ? "lost" : "refused", message };
 }
@@ -145,11 +145,12 @@ export interface Attempt {
 }
 
 /** The abort reasons with which a request cancels one of its attempts without failing itself. */
-export const ENDINGS: Readonly<Record<"needless" | "overtaken" | "replaced", DOMException>> = {
-  needless: new DOMException("An earlier attempt got a response", "AbortError"),
-  overtaken: new DOMException("A later attempt got a response", "AbortError"),
-  replaced: new DOMException("Replaced by a new attempt", "TimeoutError"),
-};
+export const ABORT_REASONS: Readonly<Record<"needless" | "overtaken" | "replaced", DOMException>> =
+  {
+    needless: new DOMException("An earlier attempt got a response", "AbortError"),
+    overtaken: new DOMException("A later attempt got a response", "AbortError"),
+    replaced: new DOMException("Replaced by a new attempt", "TimeoutError"),
+  };
 
 /** Sends an operation to one endpoint. It does not reject when the attempt's signal is aborted. */
 export type SendRequest = (endpoint: string, attempt: Attempt) => Promise<AttemptResult>;
@@ -173,7 +174,7 @@ export function serverMsOf({ operation, remainingMs }: Attempt): number | undefi
  * was not applied. A proxy may send 408 and 499 after forwarding, and `raftkv proxy` sends 409 for
  * an unknown outcome, so those are not listed.
  */
-const UNFORWARDED: ReadonlySet<number> = new Set(
+const NOT_FORWARDED_STATUSES: ReadonlySet<number> = new Set(
   [400, 401, 403, 404, 405, 407, 411, 413, 414, 415, 421, 424, 426, 429, 431],
 );
 
@@ -194,6 +195,6 @@ export function lastCopyOutcomeOf(failure: AttemptFailure): Outcome {
     case "responded":
       return failure.outcome;
     case "unrecognized":
-      return UNFORWARDED.has(failure.status) ? "not_applied" : "unknown";
+      return NOT_FORWARDED_STATUSES.has(failure.status) ? "not_applied" : "unknown";
   }
 }

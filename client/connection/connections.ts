@@ -36,7 +36,7 @@ export class Connections {
   #users = 0;
   /** The last time at which the program had an attempt in flight, or a watch open on a socket. */
   #usedMs = -Infinity;
-  #cancelReview: (() => void) | null = null;
+  #cancelTimeoutCheck: (() => void) | null = null;
   #isClosed = false;
 
   constructor(transport: Transport, context: ConnectionsContext) {
@@ -66,7 +66,7 @@ export class Connections {
   /** Closes all sockets, and aborts all dials. The caller must have ended all attempts and watches. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#cancelReview?.();
+    this.#cancelTimeoutCheck?.();
     const closing = this.#channels.flatMap((channel) => channel.close());
     if (closing.length === 0) return;
     let cancel = () => {};
@@ -105,26 +105,26 @@ export class Connections {
   }
 
   #onChange(): void {
-    if (this.#channels.some((each) => each.needsReview)) return this.#scheduleReview(IDLE_MS);
-    this.#cancelReview?.();
-    this.#cancelReview = null;
+    if (this.#channels.some((each) => each.hasTimeouts)) return this.#scheduleTimeoutCheck(IDLE_MS);
+    this.#cancelTimeoutCheck?.();
+    this.#cancelTimeoutCheck = null;
   }
 
-  #scheduleReview(delayMs: number): void {
+  #scheduleTimeoutCheck(delayMs: number): void {
     if (this.#isClosed) return;
-    this.#cancelReview ??= this.#timers.after(delayMs, () => this.#review());
+    this.#cancelTimeoutCheck ??= this.#timers.after(delayMs, () => this.#checkTimeouts());
   }
 
-  #review(): void {
+  #checkTimeouts(): void {
     const channels = [...this.#channels];
     const nowMs = this.#timers.nowMs();
     if (this.#users > 0 || channels.some((channel) => channel.hasWatches)) this.#usedMs = nowMs;
     const idleMs = nowMs - this.#usedMs;
-    for (const channel of channels) channel.review(idleMs);
-    this.#cancelReview?.();
-    this.#cancelReview = null;
-    if (!channels.some((channel) => channel.needsReview)) return;
+    for (const channel of channels) channel.checkTimeouts(idleMs);
+    this.#cancelTimeoutCheck?.();
+    this.#cancelTimeoutCheck = null;
+    if (!channels.some((channel) => channel.hasTimeouts)) return;
     // The sockets of a script close as soon as it has been idle for long enough.
-    this.#scheduleReview(idleMs < IDLE_MS ? Math.ceil(IDLE_MS - idleMs) : IDLE_MS);
+    this.#scheduleTimeoutCheck(idleMs < IDLE_MS ? Math.ceil(IDLE_MS - idleMs) : IDLE_MS);
   }
 }

@@ -19,7 +19,7 @@ import {
   messageSuccessOf,
   noResponse,
   serverMsOf,
-  silence,
+  silenceFailure,
 } from "./attempt.ts";
 
 export { systemTimers } from "../time/timers.ts";
@@ -71,7 +71,7 @@ export function directChannel(send: SendDirect): DirectChannel {
     if (!isOffered || attempt.request === "admin" || signal.aborted) return null;
     return new Promise((resolve, reject) => {
       const sentMs = timers.nowMs();
-      const onAbort = () => resolve(noResponse(silence(timers.nowMs() - sentMs)));
+      const onAbort = () => resolve(noResponse(silenceFailure(timers.nowMs() - sentMs)));
       signal.addEventListener("abort", onAbort);
       const { fields, body } = partsOf(attempt);
       send({ op: operation.op, fields, body, token: token.current, store }).then((response) => {

@@ -6,10 +6,10 @@ import { httpRequestOf } from "../wire/operation.ts";
 import { isFailureBody, isStream, parseJson } from "../wire/response_checks.ts";
 import { sourceOf } from "../wire/response_source.ts";
 import {
+  ABORT_REASONS,
   type Attempt,
   type AttemptFailure,
   type AttemptResult,
-  ENDINGS,
   noResponse,
   serverMsOf,
   unrecognized,
@@ -45,7 +45,7 @@ export interface Exchange {
  * The largest body whose transfer is completed after its attempt was aborted, only to keep the
  * connection.
  */
-const SPARE_BYTES_MAX = 65_536;
+const DRAIN_BYTES_MAX = 65_536;
 
 /** Prepares the HTTP request of an attempt. */
 export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches): Exchange {
@@ -58,23 +58,23 @@ export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches)
   if (range !== null) headers.accept += `, ${range}`;
   const fetch = request === "read" ? fetches.fetch : fetches.fetchOnce ?? fetches.fetch;
   const mayBeResent = request !== "read" && fetches.fetchOnce === null;
-  let isSmall = ((init.body as { length: number } | undefined)?.length ?? 0) <= SPARE_BYTES_MAX;
+  let isSmall = ((init.body as { length: number } | undefined)?.length ?? 0) <= DRAIN_BYTES_MAX;
   const send = async (connection: AbortController) => {
     const response = await fetch(endpoint + target, {
       ...init,
       headers,
       signal: connection.signal,
     });
-    isSmall &&= Number(response.headers.get("content-length") ?? Infinity) <= SPARE_BYTES_MAX;
+    isSmall &&= Number(response.headers.get("content-length") ?? Infinity) <= DRAIN_BYTES_MAX;
     if (signal.aborted && !isSmall) connection.abort(signal.reason);
     return await resultOf(response, operation.op);
   };
   return {
     mayFinish() {
-      if (!isSmall || signal.reason === ENDINGS.replaced) return false;
+      if (!isSmall || signal.reason === ABORT_REASONS.replaced) return false;
       // A write that its caller has aborted, or that has timed out, should not be sent any later.
-      return request === "read" || signal.reason === ENDINGS.needless ||
-        signal.reason === ENDINGS.overtaken;
+      return request === "read" || signal.reason === ABORT_REASONS.needless ||
+        signal.reason === ABORT_REASONS.overtaken;
     },
     async run(connection) {
       const result = await send(connection).catch((error) =>

@@ -9,14 +9,14 @@
 import { LimitError } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 import {
+  ABORT_REASONS,
   type AttemptFailure,
   type AttemptResult,
-  ENDINGS,
   noResponse,
-  silence,
+  silenceFailure,
 } from "./attempt.ts";
 import { discard, type Exchange, exchangeOf, type Fetches } from "./http.ts";
-import { DIAL_MS_MAX, hasOutstayed } from "./limits.ts";
+import { DIAL_MS_MAX, mustAbortDial } from "./limits.ts";
 import type { Lookups } from "./lookups.ts";
 import { type HttpState, nextHttpState } from "./states.ts";
 
@@ -30,7 +30,7 @@ export interface HttpChannelContext extends Fetches {
 }
 
 /** An HTTP request that is in flight. */
-interface Running {
+interface RunningExchange {
   readonly startMs: number;
   readonly connection: AbortController;
   readonly result: Promise<AttemptResult>;
@@ -44,7 +44,7 @@ interface Running {
 /**
  * The greatest number of HTTP requests per node that keep running after their attempts were aborted.
  */
-const OWNERLESS_MAX = 8;
+const DETACHED_EXCHANGES_MAX = 8;
 
 const HEALTH = { op: "health", fields: {} } as const;
 
@@ -55,9 +55,9 @@ export class HttpChannel {
   /**
    * The running HTTP requests that no attempt waits for: probes, and those whose attempts were aborted.
    */
-  readonly #ownerless = new Set<Running>();
+  readonly #detached = new Set<RunningExchange>();
   /** The running HTTP requests that are probably opening a new connection, oldest first. */
-  readonly #dials = new Set<Running>();
+  readonly #dials = new Set<RunningExchange>();
   /** Whether a new connection was attempted since the node's last response. */
   #hasDialed = false;
   #responses = 0;
@@ -79,12 +79,9 @@ export class HttpChannel {
     return { responses: this.#responses, failure: this.#failure };
   }
 
-  /**
-   * Whether any HTTP request runs without an attempt, so that only {@linkcode HttpChannel.review}
-   * can time it out.
-   */
-  get needsReview(): boolean {
-    return this.#ownerless.size > 0;
+  /** Whether any HTTP request runs without an attempt, so that only `checkTimeouts` can time it out. */
+  get hasTimeouts(): boolean {
+    return this.#detached.size > 0;
   }
 
   /** Whether the node has responded at or after a time, and is not suspect. */
@@ -98,10 +95,10 @@ export class HttpChannel {
     let onEnded = () => {};
     const result = await new Promise<AttemptResult | null>((resolve) => {
       onEnded = () => {
-        const hasRoom = this.#state !== "closed" && this.#ownerless.size < OWNERLESS_MAX;
+        const hasRoom = this.#state !== "closed" && this.#detached.size < DETACHED_EXCHANGES_MAX;
         if (!hasRoom || !exchange.mayFinish()) return running.connection.abort(signal.reason);
-        if (signal.reason !== ENDINGS.needless) running.onLost();
-        this.#adopt(running);
+        if (signal.reason !== ABORT_REASONS.needless) running.onLost();
+        this.#detach(running);
         resolve(null);
       };
       if (signal.aborted) onEnded();
@@ -119,8 +116,8 @@ export class HttpChannel {
    */
   silenceSince(startMs: number): AttemptFailure {
     const { timers, lookups } = this.#context;
-    const message = lookups.obstacleOf(this.#endpoint);
-    return message === null ? silence(timers.nowMs() - startMs) : { kind: "lost", message };
+    const message = lookups.waitReasonOf(this.#endpoint);
+    return message === null ? silenceFailure(timers.nowMs() - startMs) : { kind: "lost", message };
   }
 
   /**
@@ -132,7 +129,7 @@ export class HttpChannel {
     const nowMs = timers.nowMs();
     if ([...this.#dials].some(({ startMs }) => nowMs - startMs < intervalMs)) return;
     const mayBeConnected = !this.#hasDialed && nowMs - this.#heardMs < DIAL_MS_MAX;
-    if (!mayBeConnected && lookups.obstacleOf(this.#endpoint) !== null) return;
+    if (!mayBeConnected && lookups.waitReasonOf(this.#endpoint) !== null) return;
     const { signal } = new AbortController();
     const attempt = {
       operation: HEALTH,
@@ -144,29 +141,29 @@ export class HttpChannel {
       isProbe: true,
       isDial: true,
     });
-    this.#adopt(running);
+    this.#detach(running);
   }
 
   /**
    * Aborts the HTTP requests that no attempt waits for, once they are too old or the client is idle.
    */
-  review(idleMs: number): void {
+  checkTimeouts(idleMs: number): void {
     const nowMs = this.#context.timers.nowMs();
-    for (const running of this.#ownerless) {
-      if (hasOutstayed({ ageMs: nowMs - running.startMs, idleMs })) this.#end(running);
+    for (const running of this.#detached) {
+      if (mustAbortDial({ ageMs: nowMs - running.startMs, idleMs })) this.#end(running);
     }
   }
 
   /** Marks the channel as closed, and aborts the HTTP requests that no attempt waits for. */
   close(): void {
     this.#state = nextHttpState(this.#state, "closed");
-    for (const running of this.#ownerless) this.#end(running);
+    for (const running of this.#detached) this.#end(running);
   }
 
   #run(
     exchange: Exchange,
     { isDial, isProbe = false }: { readonly isDial: boolean; readonly isProbe?: boolean },
-  ): Running {
+  ): RunningExchange {
     const { timers, lookups, onChange } = this.#context;
     const responses = this.#responses;
     const connection = new AbortController();
@@ -175,7 +172,7 @@ export class HttpChannel {
     };
     const startMs = timers.nowMs();
     const result = exchange.run(connection).then((result) => {
-      this.#ownerless.delete(running);
+      this.#detached.delete(running);
       this.#dials.delete(running);
       if (result.kind === "success" || result.from !== null) this.#onResponse();
       else {
@@ -187,7 +184,7 @@ export class HttpChannel {
     });
     const running = { startMs, connection, result, onLost };
     if (isDial) {
-      if (isProbe || this.#hasDialed) lookups.suspect(this.#endpoint);
+      if (isProbe || this.#hasDialed) lookups.onRedial(this.#endpoint);
       this.#state = nextHttpState(this.#state, "dialed");
       this.#hasDialed = true;
       this.#dials.add(running);
@@ -203,14 +200,14 @@ export class HttpChannel {
     this.#dials.clear();
   }
 
-  #adopt(running: Running): void {
-    this.#ownerless.add(running);
+  #detach(running: RunningExchange): void {
+    this.#detached.add(running);
     void running.result.then(discard);
     this.#context.onChange();
   }
 
-  #end(running: Running): void {
-    this.#ownerless.delete(running);
+  #end(running: RunningExchange): void {
+    this.#detached.delete(running);
     running.connection.abort(new LimitError());
   }
 }

@@ -10,7 +10,7 @@ export const IDLE_MS = 500;
  * The idle time after which a socket closes if it does not keep the process alive
  * (../runtime/idle_sockets.ts). A node keeps an idle HTTP connection for the same time.
  */
-export const KEEP_MS = 60_000;
+export const IDLE_SOCKET_MS_MAX = 60_000;
 
 /** The time after which a dial or a ping is slow. The client then also tries HTTP. */
 export const SLOW_MS = 1_000;
@@ -24,13 +24,13 @@ export const CHECK_MS_MIN = 50;
 /**
  * The transfer time to allow for each character of a frame, which corresponds to a link of 64 kbit/s.
  */
-export const CHARACTER_MS = 1 / 8;
+export const TRANSFER_MS_PER_CHARACTER = 1 / 8;
 
 /**
  * The timeout of background requests, and of dials once the client is idle. It is also the interval
  * at which a silent node is probed again, since `fetch` does not tell a slow dial from a lost one.
  */
-export const PATIENCE_MS = 3_000;
+export const PROBE_TIMEOUT_MS = 3_000;
 
 /** The time limit of a dial, as in gRPC. */
 export const DIAL_MS_MAX = 20_000;
@@ -45,9 +45,9 @@ export const SILENT_MS_MAX = DIAL_MS_MAX / 2;
  * Whether a dial or unattended HTTP request must be aborted: it is too old, or the client has been
  * idle for too long.
  */
-export function hasOutstayed(
+export function mustAbortDial(
   { ageMs, idleMs }: { readonly ageMs: number; readonly idleMs: number },
 ): boolean {
   // In an idle client, it would keep the process alive.
-  return ageMs >= DIAL_MS_MAX || idleMs >= PATIENCE_MS;
+  return ageMs >= DIAL_MS_MAX || idleMs >= PROBE_TIMEOUT_MS;
 }

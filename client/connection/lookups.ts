@@ -9,15 +9,15 @@
  */
 export interface Lookups {
   /** Returns the reason why a new connection to a URL would wait for DNS; null if there is none. */
-  obstacleOf(url: string): string | null;
+  waitReasonOf(url: string): string | null;
   /** Records that a URL is being dialed again without having responded, so DNS may be the cause. */
-  suspect(url: string): void;
+  onRedial(url: string): void;
 }
 
 /** A `Lookups` that never reports a pending lookup. It is for a `fetch` whose use of DNS is unknown. */
-export const UNKNOWN_LOOKUPS: Lookups = { obstacleOf: () => null, suspect() {} };
+export const UNKNOWN_LOOKUPS: Lookups = { waitReasonOf: () => null, onRedial() {} };
 
 /** Returns the message that a host's DNS lookup is still pending. */
-export function unanswered(host: string): string {
+export function dnsWaitMessage(host: string): string {
   return `DNS has not answered the lookup of ${host}`;
 }

@@ -8,7 +8,7 @@ import type { FailureCode } from "@raftkv/core/api";
 import type { AttemptFailure } from "./attempt.ts";
 
 /** The errors that depend only on the request's content, so that every copy of it gets the same one. */
-const BY_REQUEST: ReadonlySet<FailureCode> = new Set([
+const REQUEST_ERROR_CODES: ReadonlySet<FailureCode> = new Set([
   "invalid_json",
   "invalid_body",
   "invalid_key",
@@ -30,7 +30,7 @@ const BY_REQUEST: ReadonlySet<FailureCode> = new Set([
  * The errors that the store returns after looking up the idempotency key, so that every copy of a
  * write with that key gets the same one.
  */
-const BY_STORE: ReadonlySet<FailureCode> = new Set([
+const STORE_ERROR_CODES: ReadonlySet<FailureCode> = new Set([
   "precondition_failed",
   "future_revision",
   "compacted",
@@ -55,6 +55,7 @@ export function afterResending(
     return { ...failure, kind: "lost" };
   }
   const isShared = failure.kind === "responded" &&
-    (BY_REQUEST.has(failure.code) || (hasIdempotencyKey && BY_STORE.has(failure.code)));
+    (REQUEST_ERROR_CODES.has(failure.code) ||
+      (hasIdempotencyKey && STORE_ERROR_CODES.has(failure.code)));
   return isShared ? failure : { ...failure, mayBeSecondCopy: true };
 }

@@ -2,7 +2,7 @@
 //
 // One WebSocket (subchannel.ts), which can close in any state:
 //
-//   connecting ── heard ──► ready ── doubted, or a ping is slow ──► suspect
+//   connecting ── heard ──► ready ── suspected, or ping is slow ──► suspect
 //                             │   ◄──────────── heard ─────────────    │
 //                             └─ retired ──► draining ◄──── retired ───┘
 //                                               └── last response ──► closed
@@ -22,7 +22,7 @@ import { redialDelayMs } from "../time/backoff.ts";
 import { CHECK_MS_MIN, SLOW_MS } from "./limits.ts";
 
 /** When a socket was dialed, and when the node's `hello` arrived on it. */
-interface Opening {
+interface OpeningTimes {
   readonly dialedMs: number;
   readonly openedMs: number;
 }
@@ -34,21 +34,27 @@ interface Opening {
 export type SocketState =
   | { readonly kind: "connecting"; readonly askedMs: number }
   /** Only a socket in this state accepts new attempts and watches. */
-  | { readonly kind: "ready"; readonly askedMs: number | null; readonly opening: Opening }
+  | { readonly kind: "ready"; readonly askedMs: number | null; readonly opening: OpeningTimes }
   | {
     readonly kind: "suspect";
     readonly askedMs: number;
-    readonly opening: Opening;
-    readonly cause: "slow_ping" | Doubt;
+    readonly opening: OpeningTimes;
+    readonly cause: "slow_ping" | SuspicionCause;
   }
   /** A socket that is ending keeps `askedMs`, which its channel uses as the start of the outage. */
   | { readonly kind: "draining" | "closed"; readonly askedMs: number | null };
 
 /** A reason to mark a socket as suspect at once, without waiting until its ping is slow. */
-export type Doubt = "long_idle" | "unanswered_request";
+export type SuspicionCause = "long_idle" | "unanswered_request";
 
 /** An event in the life of a socket. */
-export type SocketEvent = "heard" | "pinged" | "time_passed" | Doubt | "retired" | "closed";
+export type SocketEvent =
+  | "heard"
+  | "pinged"
+  | "time_passed"
+  | SuspicionCause
+  | "retired"
+  | "closed";
 
 /** Returns the state of a socket after an event. */
 export function nextSocketState(
@@ -89,14 +95,14 @@ export function graceMsOf(state: SocketState): number {
 }
 
 /** The state between two dials. In `backoff`, the next dial is allowed from `untilMs` on. */
-type Pause =
+type BetweenDials =
   | { readonly kind: "idle" }
   | { readonly kind: "backoff"; readonly failures: number; readonly untilMs: number };
 
 /** The state of a channel's dial. */
 export type DialState<Socket> =
-  | Pause
-  | { readonly kind: "connecting"; readonly socket: Socket; readonly after: Pause };
+  | BetweenDials
+  | { readonly kind: "connecting"; readonly socket: Socket; readonly after: BetweenDials };
 
 /**
  * An event of a dial. `needless` is a failure while another socket is ready, which causes no backoff.
@@ -111,7 +117,7 @@ export function nextDialState<Socket>(
   state: DialState<Socket>,
   event: DialEvent<Socket>,
 ): DialState<Socket> {
-  const pause = pauseOf(state);
+  const pause = betweenDialsOf(state);
   switch (event.kind) {
     case "started":
       return { kind: "connecting", socket: event.socket, after: pause };
@@ -128,7 +134,7 @@ export function nextDialState<Socket>(
 }
 
 /** Returns the idle or backoff state that the last finished dial left, ignoring a dial in progress. */
-export function pauseOf(state: DialState<unknown>): Pause {
+export function betweenDialsOf(state: DialState<unknown>): BetweenDials {
   return state.kind === "connecting" ? state.after : state;
 }
 

@@ -3,9 +3,14 @@
 import { OPERATIONS } from "@raftkv/core/api";
 import type { Timers } from "../time/timers.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
-import { CHARACTER_MS, SLOW_MS } from "./limits.ts";
+import { SLOW_MS, TRANSFER_MS_PER_CHARACTER } from "./limits.ts";
 import { type ClientSocket, type OpenSocket, Socket, type SocketMessage } from "./socket.ts";
-import { type Doubt, nextSocketState, type SocketEvent, type SocketState } from "./states.ts";
+import {
+  nextSocketState,
+  type SocketEvent,
+  type SocketState,
+  type SuspicionCause,
+} from "./states.ts";
 
 const PROTOCOL = "raftkv.v1";
 
@@ -37,13 +42,13 @@ export class Subchannel {
    * The time of the node's `hello`, or the last time it was known to have a leader; null before the
    * `hello`.
    */
-  #ledMs: number | null = null;
+  #hadLeaderMs: number | null = null;
   #heardMs: number;
   /**
    * The time since which the client has been waiting for any message from the node; null if it
    * expects none.
    */
-  #owedMs: number | null = null;
+  #awaitingSinceMs: number | null = null;
 
   /** Connects to the node at a base URL. */
   constructor(endpoint: string, context: SubchannelContext) {
@@ -59,7 +64,7 @@ export class Subchannel {
       onRequest: (listener) => {
         const nowMs = timers.nowMs();
         if (listener !== undefined) listener.sentMs = nowMs;
-        this.#owedMs ??= nowMs;
+        this.#awaitingSinceMs ??= nowMs;
         this.#onUse();
       },
       onForget: () => this.#onUse(),
@@ -87,13 +92,13 @@ export class Subchannel {
 
   /**
    * How the socket is being used. `busy`: it carries a request or a watch. `parked`: no response is
-   * pending, it does not keep the process alive, and it closes by itself after `KEEP_MS`. `unused`:
-   * it is neither, so an idle client must close it.
+   * pending, it does not keep the process alive, and it closes by itself after
+   * `IDLE_SOCKET_MS_MAX`. `unused`: it is neither, so an idle client must close it.
    */
   get use(): "busy" | "unused" | "parked" {
     if (this.socket.requests.size + this.socket.watches.size > 0) return "busy";
     const isReleased = !this.#isReferenced && "setReferenced" in this.#webSocket;
-    return isReleased && this.#owedMs === null ? "parked" : "unused";
+    return isReleased && this.#awaitingSinceMs === null ? "parked" : "unused";
   }
 
   /**
@@ -101,11 +106,11 @@ export class Subchannel {
    * only after `SLOW_MS`, since most elections end sooner. `stuck` counts from the oldest request
    * instead: a node whose disk hangs has already let a request wait by the time it reports no leader.
    */
-  get trouble(): "stuck" | "leaderless" | "silent" | null {
+  get problem(): "stuck" | "leaderless" | "silent" | null {
     if (this.#from.leaderId === null) {
       const [oldest] = this.socket.requests.values();
       if (this.#ageOf(oldest?.sentMs ?? null) >= SLOW_MS) return "stuck";
-      if (this.#ageOf(this.#ledMs) >= SLOW_MS) return "leaderless";
+      if (this.#ageOf(this.#hadLeaderMs) >= SLOW_MS) return "leaderless";
     }
     return this.silentMs >= SLOW_MS ? "silent" : null;
   }
@@ -130,9 +135,10 @@ export class Subchannel {
    * `limitMs`. A node responds only to whole frames, so the limit is extended if a slow link could
    * still be carrying the oldest request.
    */
-  remainingSilenceMs(limitMs: number): number {
+  silenceLeftMs(limitMs: number): number {
     const [oldest] = this.socket.requests.values();
-    return Math.max(limitMs, (oldest?.frameLength ?? 0) * CHARACTER_MS) - this.#ageOf(this.#owedMs);
+    return Math.max(limitMs, (oldest?.frameLength ?? 0) * TRANSFER_MS_PER_CHARACTER) -
+      this.#ageOf(this.#awaitingSinceMs);
   }
 
   /**
@@ -140,14 +146,14 @@ export class Subchannel {
    * a dead connection.
    */
   maybePing(): void {
-    if (this.#ageOf(this.#owedMs) >= SLOW_MS) this.#ping();
+    if (this.#ageOf(this.#awaitingSinceMs) >= SLOW_MS) this.#ping();
   }
 
   /**
    * Marks the socket as suspect until its next message. Also pings the node, and ends the socket's
    * watches.
    */
-  doubt(cause: Doubt): void {
+  suspect(cause: SuspicionCause): void {
     this.#ping();
     this.#apply(cause);
     this.#endWatches();
@@ -194,8 +200,8 @@ export class Subchannel {
     this.#heardMs = this.#context.timers.nowMs();
     if (frame === undefined) this.#context.onPart();
     this.socket.receive(frame, (message) => this.#onNotice(message));
-    this.#owedMs = this.socket.requests.size > 0 ? this.#heardMs : null;
-    const hasHello = this.#ledMs !== null;
+    this.#awaitingSinceMs = this.socket.requests.size > 0 ? this.#heardMs : null;
+    const hasHello = this.#hadLeaderMs !== null;
     if (hasHello && this.#apply("heard")) this.#context.onChange();
     this.#onUse();
   }
@@ -203,7 +209,7 @@ export class Subchannel {
   #onNotice(message: SocketMessage): void {
     const { type, membersIndex } = message;
     if (type !== "hello" && type !== "leader") return;
-    if (type === "hello" || this.#from.leaderId !== null) this.#ledMs = this.#heardMs;
+    if (type === "hello" || this.#from.leaderId !== null) this.#hadLeaderMs = this.#heardMs;
     if (type === "hello") this.servesDenoKv = message.denoKv === true;
     this.#from = {
       nodeId: textIn(message, "nodeId") ?? this.#from.nodeId,
@@ -219,7 +225,7 @@ export class Subchannel {
 
   /**
    * Called when the socket's requests or watches change. Closes a retired socket that has drained.
-   * Otherwise lets the socket keep the process alive only while it is busy, or was marked by `doubt`.
+   * Otherwise lets the socket keep the process alive only while it is busy, or was marked by `suspect`.
    */
   #onUse(): void {
     const state = this.#state;

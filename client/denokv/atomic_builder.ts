@@ -25,8 +25,8 @@ import { encodeKey } from "./key_codec.ts";
 import { KvU64 } from "./kv_u64.ts";
 import type { Message } from "./queue/layout.ts";
 import { parseMessage, SIGNAL } from "./queue/queue_writer.ts";
-import { limited, refusal } from "./refusal.ts";
-import { passFor } from "./runtime.ts";
+import { checkLimit, refusal } from "./refusal.ts";
+import { inheritFromDenoClass } from "./runtime.ts";
 import { decodeValue, type Encoded, encodeValue } from "./value_codec.ts";
 
 /** The key part that stands for the versionstamp of its write. */
@@ -116,25 +116,25 @@ export class AtomicBuilder implements AtomicOperation {
    * be read.
    */
   #encode(nowMs: number): AtomicWrite | Promise<AtomicWrite> {
-    const checks = limited(this.#checks, "checks").map(encodeCheck);
-    const changes = limited([...this.#changes], "mutations");
+    const checks = checkLimit(this.#checks, "checks").map(encodeCheck);
+    const changes = checkLimit([...this.#changes], "mutations");
     const messages = [...this.#messages];
     const writeOf = (values: readonly (Awaited<Encoded> | undefined)[]): AtomicWrite => {
       const mutations = changes.map((each, at) => encodeChange(each, { value: values[at], nowMs }));
       for (const [at, { options: { delay = 0, keysIfUndelivered = [] } }] of messages.entries()) {
         const value = values[changes.length + at]!;
-        limited(value.data, "messageBytes");
+        checkLimit(value.data, "messageBytes");
         keysIfUndelivered.forEach(writtenKey);
         mutations.push(this.#database.queueWriter.waiting(value, delay));
       }
       if (messages.length > 0) mutations.push(SIGNAL);
-      return { checks, mutations: limited(mutations, "mutations") };
+      return { checks, mutations: checkLimit(mutations, "mutations") };
     };
     const values = [
       ...changes.map(({ value }) => value),
       ...messages.map(({ message }) => message),
     ];
-    return values.every(isRead) ? writeOf(values) : Promise.all(values).then(writeOf);
+    return values.every(isResolved) ? writeOf(values) : Promise.all(values).then(writeOf);
   }
 
   /** Throws if the operation is awaited without `commit()`, which would silently write nothing. */
@@ -170,9 +170,9 @@ export class AtomicBuilder implements AtomicOperation {
   }
 }
 
-passFor("AtomicOperation", AtomicBuilder);
+inheritFromDenoClass("AtomicOperation", AtomicBuilder);
 
-function isRead(value: Encoded | undefined): value is Awaited<Encoded> | undefined {
+function isResolved(value: Encoded | undefined): value is Awaited<Encoded> | undefined {
   return !(value instanceof Promise);
 }
 
@@ -222,7 +222,7 @@ function encodeChange(
     key: type === "deletePrefix" ? encodeKey(key) : writtenKey(key),
   };
   if (value === undefined) return target;
-  limited(value.data, "valueBytes");
+  checkLimit(value.data, "valueBytes");
   const expireAtMs = expireIn === undefined ? 0 : new Date(nowMs + expireIn).getTime();
   if (Number.isNaN(expireAtMs)) throw refusal("expireInSize", `${expireIn}`);
   return { ...target, value, expireAtMs };
@@ -231,5 +231,5 @@ function encodeChange(
 function writtenKey(key: KvKey): string {
   const encoded = encodeKey(key);
   if (encoded === "") throw refusal("emptyKey");
-  return limited(encoded, "writeKeyBytes");
+  return checkLimit(encoded, "writeKeyBytes");
 }

@@ -30,7 +30,7 @@ import { Consumer } from "./queue/consumer.ts";
 import { QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
 import { QUEUE } from "./queue/names.ts";
 import { failedMessageOf, statsOf } from "./queue/stats.ts";
-import { passFor } from "./runtime.ts";
+import { inheritFromDenoClass } from "./runtime.ts";
 import { watchStream } from "./watch_stream.ts";
 
 /** The number of keys that one write can delete, even if all have the maximum size. */
@@ -175,7 +175,7 @@ export class ClusterKv implements DenoKv {
   }
 }
 
-passFor("Kv", ClusterKv);
+inheritFromDenoClass("Kv", ClusterKv);
 
 function rangeOfKey(key: KvKey): ReadRange {
   const start = encodeKey(key);

@@ -15,10 +15,10 @@ import {
   WATCH,
   WATCH_OUTPUT,
 } from "@raftkv/core/kv-connect";
-import { limited } from "./refusal.ts";
+import { checkLimit } from "./refusal.ts";
 
 /** Failures whose cause is the request itself. `Deno.Kv` reports these as a `TypeError`. */
-const WRONG_REQUEST: ReadonlySet<KvErrorCode> = new Set([
+const INVALID_REQUEST_CODES: ReadonlySet<KvErrorCode> = new Set([
   "invalid_argument",
   "invalid_body",
   "invalid_key",
@@ -48,7 +48,7 @@ export class Connection {
   /** Returns milliseconds since 1970. */
   readonly dateMs: () => number;
   /** Returns the reason why requests are being retried. */
-  readonly obstacle: () => Error | undefined;
+  readonly waitReason: () => Error | undefined;
   readonly #client: KvConnectClient;
   readonly #caller: object | undefined;
   readonly #name: string;
@@ -60,7 +60,7 @@ export class Connection {
     this.timers = client.timers;
     this.random = client.random;
     this.dateMs = () => client.timers.dateMs?.() ?? Date.now();
-    this.obstacle = () => client.obstacle;
+    this.waitReason = () => client.obstacle;
     this.#client = client;
     this.#caller = caller;
     this.#name = name;
@@ -69,8 +69,8 @@ export class Connection {
 
   /** Reads ranges at one revision. */
   async read(ranges: readonly ReadRange[]): Promise<readonly ReadRangeOutput[]> {
-    for (const { start = "", end = "" } of limited(ranges, "ranges")) {
-      for (const bound of [start, end]) limited(bound, "readKeyBytes");
+    for (const { start = "", end = "" } of checkLimit(ranges, "ranges")) {
+      for (const bound of [start, end]) checkLimit(bound, "readKeyBytes");
     }
     this.#closed.signal.throwIfAborted();
     const message = SNAPSHOT_READ.encode({ ranges });
@@ -129,7 +129,7 @@ async function withTypeErrors(response: Promise<Uint8Array>): Promise<Uint8Array
   try {
     return await response;
   } catch (cause) {
-    if (!(cause instanceof KvError && WRONG_REQUEST.has(cause.code))) throw cause;
+    if (!(cause instanceof KvError && INVALID_REQUEST_CODES.has(cause.code))) throw cause;
     throw new TypeError(cause.message.replace(/\.$/, ""), { cause });
   }
 }

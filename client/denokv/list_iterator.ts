@@ -14,7 +14,7 @@ import {
 } from "./key_range.ts";
 import { QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
 import { MAX, refusal } from "./refusal.ts";
-import { passFor } from "./runtime.ts";
+import { inheritFromDenoClass } from "./runtime.ts";
 
 const BATCH_SIZE_DEFAULT = 100;
 /** The cap on the batch size when `batchSize` is not given, and the list's `limit` is used instead. */
@@ -123,7 +123,7 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
   }
 }
 
-passFor("KvListIterator", ListIterator);
+inheritFromDenoClass("KvListIterator", ListIterator);
 
 function checkCount(name: string, count: number): void {
   if (Number.isInteger(count) && count > 0) return;

@@ -61,7 +61,7 @@ export function refusal(rule: keyof typeof MESSAGES, detail?: string): TypeError
  *
  * @throws {TypeError} if it is longer
  */
-export function limited<T extends { readonly length: number }>(
+export function checkLimit<T extends { readonly length: number }>(
   given: T,
   limit: keyof typeof MAX,
 ): T {

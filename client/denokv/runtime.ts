@@ -13,7 +13,7 @@ const deno = (globalThis as { Deno?: Runtime }).Deno;
  * Makes instances of our class pass `instanceof` for the matching class of Deno, if the runtime has
  * that.
  */
-export function passFor(
+export function inheritFromDenoClass(
   name: "Kv" | "AtomicOperation" | "KvListIterator",
   own: { readonly prototype: object },
 ): void {

@@ -41,9 +41,9 @@ const EMPTY_OBJECT = "o{\0";
 const WEB_TYPES = ["Blob", "File", "CryptoKey", "DOMException"];
 
 const core = denoCore();
-const CLONED = core?.getCloneableDeserializers() ?? {};
-const STORED: Deserializers = {
-  ...CLONED,
+const CLONE_DESERIALIZERS = core?.getCloneableDeserializers() ?? {};
+const STORAGE_DESERIALIZERS: Deserializers = {
+  ...CLONE_DESERIALIZERS,
   "RaftKV.Blob": ({ bytes, mimeType: type, name, lastModified = 0 }: StoredBlob) =>
     name === undefined
       ? new Blob([bytes], { type })
@@ -71,7 +71,10 @@ export function serialize(value: unknown): Uint8Array {
 export function deserialize(bytes: Uint8Array, { isClone = false } = {}): unknown {
   if (core === undefined) return v8.deserialize(bytes);
   try {
-    return core.deserialize(bytes, { forStorage: true, deserializers: isClone ? CLONED : STORED });
+    return core.deserialize(bytes, {
+      forStorage: true,
+      deserializers: isClone ? CLONE_DESERIALIZERS : STORAGE_DESERIALIZERS,
+    });
   } catch {
     return deserializeFromNode(bytes);
   }

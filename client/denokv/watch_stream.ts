@@ -6,7 +6,7 @@ import type { Database } from "./database.ts";
 import type { KvEntryMaybe, KvKey } from "./deno_kv.ts";
 import { entryMaybeOf } from "./entry.ts";
 import { decodeKey, encodeKey } from "./key_codec.ts";
-import { limited } from "./refusal.ts";
+import { checkLimit } from "./refusal.ts";
 
 /**
  * Returns a stream of the watched keys' entries. A watch that moves to another node receives the
@@ -18,8 +18,8 @@ export function watchStream(
   database: Database,
   { keys, raw }: { readonly keys: readonly KvKey[]; readonly raw: boolean },
 ): ReadableStream<KvEntryMaybe<unknown>[]> {
-  const encoded = limited(keys, "watchedKeys").map((key) =>
-    limited(encodeKey(key), "readKeyBytes")
+  const encoded = checkLimit(keys, "watchedKeys").map((key) =>
+    checkLimit(encodeKey(key), "readKeyBytes")
   );
   const cancelled = new AbortController();
   const states = database.watch(encoded, cancelled.signal);

@@ -100,7 +100,7 @@ export class KvConnectClient implements AsyncDisposable {
 
   /** The reason why reads and writes are being retried; undefined if none are. */
   get obstacle(): Error | undefined {
-    return this.#requester.obstacle;
+    return this.#requester.waitReason;
   }
 
   /** Whether requests fail because endpoints lead to another store than the one that this client uses. */
@@ -246,7 +246,7 @@ export class KvConnectClient implements AsyncDisposable {
 
   #limiter(next?: Limiter): Limiter {
     const { timers } = this;
-    return new Limiter({ timers, slots: IN_FLIGHT_MAX, obstacle: () => this.obstacle, next });
+    return new Limiter({ timers, slots: IN_FLIGHT_MAX, waitReason: () => this.obstacle, next });
   }
 
   /**

@@ -12,13 +12,13 @@ import { ClaimWatches } from "./claim_watches.ts";
 import type { LeaseTerm } from "./keep_alive.ts";
 import type { LeaseContext } from "./lease.ts";
 import type { Leases } from "./leases.ts";
-import type { Places } from "./places.ts";
+import type { QueuePlaces } from "./places.ts";
 
 /** The parts of a client that a {@linkcode ClaimStore} uses. */
 export interface ClaimStoreContext {
   readonly kv: Pick<Kv, "put" | "txn" | "listPage" | "watch">;
   readonly leases: Leases;
-  readonly places: Places;
+  readonly places: QueuePlaces;
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
@@ -31,7 +31,7 @@ export class ClaimStore {
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
-  readonly places: Places;
+  readonly places: QueuePlaces;
   readonly watches: ClaimWatches;
   readonly #kv: ClaimStoreContext["kv"];
   readonly #leases: Leases;
@@ -45,12 +45,12 @@ export class ClaimStore {
     this.#leases = leases;
   }
 
-  get obstacle(): Error | undefined {
-    return this.#leases.obstacle;
+  get waitReason(): Error | undefined {
+    return this.#leases.waitReason;
   }
 
   grant(ttl: number, options: RequestOptions): Promise<LeaseTerm> {
-    return this.#leases.grantWithoutKeepAlive({ ttl, ...options });
+    return this.#leases.grantUnrenewed({ ttl, ...options });
   }
 
   leaseContext(term: LeaseTerm): LeaseContext {

@@ -8,7 +8,7 @@ import type { RequestOptions } from "../request_options.ts";
 import type { Entry } from "../txn/txn_operation.ts";
 import { ClaimLostError } from "./claim_lost_error.ts";
 import type { ClaimStore } from "./claim_store.ts";
-import { inStoreOf, KeepAlive, type LeaseTerm } from "./keep_alive.ts";
+import { KeepAlive, type LeaseTerm, withStoreLostSignal } from "./keep_alive.ts";
 import type { LeaseContext } from "./lease.ts";
 
 /** A client's key that has reached the front of a lock's or election's queue, with its lease. */
@@ -29,7 +29,7 @@ const WATCH_DELAY_MS = 50;
  * The timeout in milliseconds of the request that checks, after a held key has vanished, whether
  * its lease has ended too. The result only decides the kind of the error.
  */
-const INQUIRY_MS_MAX = 100;
+const LEASE_CHECK_MS_MAX = 100;
 
 /** A lock or leadership that this client holds. Renews its lease, detects its loss, and releases it. */
 export class Hold {
@@ -73,7 +73,7 @@ export class Hold {
     if (this.#released !== undefined) return this.#released;
     const { places } = this.#store;
     const { term, term: { id, storeLost } } = this.#place;
-    const request = inStoreOf(term, options);
+    const request = withStoreLostSignal(term, options);
     // Do not track the lease in `places`: in the store that replaced ours, its id may be another
     // client's.
     if (storeLost?.aborted) return this.#released = this.#release(request);
@@ -171,7 +171,7 @@ export class Hold {
       if (isOverwritten(entry, term)) this.#keepAlive.end(new ClaimLostError(what, "overwritten"));
       return;
     }
-    const limit = { timeoutMs: INQUIRY_MS_MAX, signal: this.#keepAlive.signal };
+    const limit = { timeoutMs: LEASE_CHECK_MS_MAX, signal: this.#keepAlive.signal };
     const hasLease = await this.#store.hasLease(term.id, limit).catch(() => true);
     this.#keepAlive.end(new ClaimLostError(what, hasLease ? "deleted" : "lease_ended"));
   }

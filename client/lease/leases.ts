@@ -6,7 +6,7 @@ import { isRefusal } from "../connection/access_token.ts";
 import { KvError, orNull } from "../kv_error.ts";
 import type { OnWait } from "../request/reporter.ts";
 import type { LeaseTime } from "../kv.ts";
-import { inStoreOf, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
+import { type LeaseTerm, withStoreLostSignal, withTimeLeft } from "./keep_alive.ts";
 import { Lease, type LeaseContext } from "./lease.ts";
 import { type LeaseOptions, readFields, type ReadOptions } from "../options.ts";
 import type { RequestOptions } from "../request_options.ts";
@@ -31,16 +31,16 @@ export class Leases {
   }
 
   /** The reason why requests are being retried; undefined if none are. */
-  get obstacle(): Error | undefined {
-    return this.#context.requester.obstacle;
+  get waitReason(): Error | undefined {
+    return this.#context.requester.waitReason;
   }
 
   async grant(options: LeaseOptions): Promise<Lease> {
-    return await this.#leaseOf(await this.grantWithoutKeepAlive(options), options);
+    return await this.#leaseOf(await this.grantUnrenewed(options), options);
   }
 
   /** Grants a lease and does not renew it. */
-  async grantWithoutKeepAlive({ ttl, ...options }: LeaseOptions): Promise<LeaseTerm> {
+  async grantUnrenewed({ ttl, ...options }: LeaseOptions): Promise<LeaseTerm> {
     const { requester, discovery, timers } = this.#context;
     const sentMs = timers.nowMs();
     const { lease } = await requester.write(callOf("leaseGrant", { ttl }), options);
@@ -62,12 +62,12 @@ export class Leases {
       timers,
       closed,
       renew: (limit) =>
-        this.#change("leaseKeepAlive", term.id, inStoreOf(term, limit)).catch((error) => {
+        this.#change("leaseKeepAlive", term.id, withStoreLostSignal(term, limit)).catch((error) => {
           // `KeepAlive` retries the renewal, so no caller would otherwise see this failure.
           if (error instanceof KvError && isRefusal(error)) onWait?.(error, Infinity);
           throw error;
         }),
-      revoke: (limit) => this.#change("leaseRevoke", term.id, inStoreOf(term, limit)),
+      revoke: (limit) => this.#change("leaseRevoke", term.id, withStoreLostSignal(term, limit)),
     };
   }
 

@@ -8,7 +8,7 @@
 import type { ClaimOptions } from "./claim.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { Hold, isOverwritten } from "./hold.ts";
-import { inStoreOf, KeepAlive, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
+import { KeepAlive, type LeaseTerm, withStoreLostSignal, withTimeLeft } from "./keep_alive.ts";
 import { KvError, withCause } from "../kv_error.ts";
 import type { LeaseContext } from "./lease.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
@@ -46,10 +46,10 @@ export async function tryClaim(
   const { ttl = TTL_SECONDS_DEFAULT, ...request } = options;
   const refuse = (error: unknown) => Promise.reject(withNeededAccess(error, prefix));
   const term = await store.grant(ttl, request).catch(refuse);
-  return await inPlace(store, { term, isBusy }, async (context) => {
+  return await withPlaceInQueue(store, { term, isBusy }, async (context) => {
     const key = keyOf(prefix, term);
     const place = { key, value, lease: term.id };
-    const token = await store.putFirst(prefix, place, inStoreOf(term, request));
+    const token = await store.putFirst(prefix, place, withStoreLostSignal(term, request));
     if (token === null) return null;
     const inTime = await withTimeLeft(term, context, request);
     return new Hold(store, { what, key, token, revision: token, term: inTime });
@@ -99,7 +99,7 @@ async function joinQueue(
   const { what, value, options, isBusy = false } = asked;
   const { ttl = TTL_SECONDS_DEFAULT } = options;
   const term = await store.grant(ttl, { signal: waitLimit.signal, timeoutMs: Infinity });
-  return await inPlace(store, { term, isBusy }, async (context) => {
+  return await withPlaceInQueue(store, { term, isBusy }, async (context) => {
     // Leases do not expire during an outage, so a waiting client keeps its position.
     const waiting = new KeepAlive(term, context, { expiresLocally: false });
     const scope = new RequestScope(store.timers, Infinity, [waitLimit.signal, waiting.signal]);
@@ -121,7 +121,7 @@ async function joinQueue(
  * Runs `take`, which tries to acquire a lock with a lease, and tracks that lease in `places`
  * meanwhile. Revokes the lease unless `take` returns a hold.
  */
-async function inPlace<Taken extends Hold | null>(
+async function withPlaceInQueue<Taken extends Hold | null>(
   store: ClaimStore,
   { term, isBusy }: { readonly term: LeaseTerm; readonly isBusy: boolean },
   take: (context: LeaseContext) => Promise<Taken>,
@@ -248,7 +248,7 @@ class WaitLimit {
     const timeoutMs = timeoutMsOf(options, Infinity);
     this.#scope = new RequestScope(timers, Infinity, [signal, this.#ended.signal]);
     this.#cancel = timers.after(timeoutMs, () => {
-      this.#ended.abort(withCause(timeoutOf(timeoutMs, this), store.obstacle));
+      this.#ended.abort(withCause(timeoutOf(timeoutMs, this), store.waitReason));
     });
   }
 

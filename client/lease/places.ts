@@ -11,13 +11,13 @@ interface Place {
   readonly isBusy?: boolean;
 }
 
-export interface PlacesContext {
+export interface QueuePlacesContext {
   readonly timers: Timers;
   /**
    * Returns the last time at which one of this client's writes ended with an unknown outcome, or
    * `Infinity` while a write is pending.
    */
-  readonly doubtMs: () => number;
+  readonly lastUnknownMs: () => number;
   /** Revokes a lease. It works even after the client is closed. */
   readonly revoke: (lease: string) => Promise<unknown>;
 }
@@ -25,11 +25,11 @@ export interface PlacesContext {
 /**
  * The locks and elections that one client holds or waits for, by lease id, to release when it closes.
  */
-export class Places {
-  readonly #context: PlacesContext;
+export class QueuePlaces {
+  readonly #context: QueuePlacesContext;
   readonly #places = new Map<string, Place>();
 
-  constructor(context: PlacesContext) {
+  constructor(context: QueuePlacesContext) {
     this.#context = context;
   }
 
@@ -59,9 +59,9 @@ export class Places {
    * if work under it may still take effect: a running callback, or a write with an unknown outcome.
    */
   async releaseAfter(signalHolders: () => void): Promise<void> {
-    const { doubtMs, revoke } = this.#context;
+    const { lastUnknownMs, revoke } = this.#context;
     const free = [...this.#places].filter(([, { heldSinceMs, isBusy }]) =>
-      heldSinceMs === undefined || (!isBusy && doubtMs() < heldSinceMs)
+      heldSinceMs === undefined || (!isBusy && lastUnknownMs() < heldSinceMs)
     );
     this.#places.clear();
     signalHolders();

@@ -9,10 +9,10 @@ import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { Storable } from "../txn/value.ts";
 import { Lifecycle, type LifecycleContext } from "../watch/lifecycle.ts";
 import { follow } from "../watch/watcher.ts";
-import { inStoreOf, KeepAlive } from "./keep_alive.ts";
+import { KeepAlive, withStoreLostSignal } from "./keep_alive.ts";
 import type { Leases } from "./leases.ts";
 import { WITHDRAW_MS_MAX } from "./mutex.ts";
-import type { Places } from "./places.ts";
+import type { QueuePlaces } from "./places.ts";
 import { RegisteredValues } from "./registered_values.ts";
 
 /** The time to live of a registered key, and the limits of the wait for its first write. */
@@ -35,10 +35,10 @@ export interface RegisterOptions {
 export interface RegistrationContext extends LifecycleContext {
   readonly kv: Pick<Kv, "put">;
   readonly leases: Leases;
-  readonly places: Places;
+  readonly places: QueuePlaces;
 }
 
-type Wanted = RegisterOptions & { readonly key: string; readonly value: unknown };
+type RegistrationRequest = RegisterOptions & { readonly key: string; readonly value: unknown };
 
 const TTL_SECONDS_DEFAULT = 10;
 /** The shortest timeout of one lease renewal, including its retries. */
@@ -47,7 +47,7 @@ const RENEWAL_MS_MIN = 5_000;
  * If a round of checking and watching the key lasted this long, the next round starts without a
  * backoff.
  */
-const STABLE_MS = 1_000;
+const STABLE_ROUND_MS = 1_000;
 
 /**
  * A key that stays in the store until the registration or its client is closed, or the program dies.
@@ -96,7 +96,10 @@ export class Registration implements AsyncDisposable {
   #mayHaveWritten = false;
 
   /** Creates a registration, and resolves once its key is in the store. */
-  static async open(context: RegistrationContext, wanted: Wanted): Promise<Registration> {
+  static async open(
+    context: RegistrationContext,
+    wanted: RegistrationRequest,
+  ): Promise<Registration> {
     checkKey(wanted.key);
     const registration = new Registration(context, wanted);
     await Promise.race([registration.#values.newest.settled.promise, registration.#keeping]);
@@ -104,7 +107,7 @@ export class Registration implements AsyncDisposable {
     return registration;
   }
 
-  private constructor(context: RegistrationContext, wanted: Wanted) {
+  private constructor(context: RegistrationContext, wanted: RegistrationRequest) {
     this.key = wanted.key;
     this.#context = context;
     this.#values = new RegisteredValues(wanted.value);
@@ -192,7 +195,7 @@ export class Registration implements AsyncDisposable {
         }
         // Back off after a short round, so that a lasting failure or a competing writer causes
         // bounded load.
-        if (timers.nowMs() - startMs >= STABLE_MS) attempts = 0;
+        if (timers.nowMs() - startMs >= STABLE_ROUND_MS) attempts = 0;
         else await this.#scope.sleep(backoffMs(attempts, random())).catch(() => {});
       }
     } finally {
@@ -206,7 +209,7 @@ export class Registration implements AsyncDisposable {
     if (known?.code === "lease_not_found") return this.#lease?.end(error);
     // Another write came first. The next round reads it.
     if (known?.code === "precondition_failed") return;
-    if (!mayPass(error) && !this.#lifecycle.hasStarted) throw error;
+    if (!isTransient(error) && !this.#lifecycle.hasStarted) throw error;
     this.#report(error as Error);
   }
 
@@ -221,7 +224,7 @@ export class Registration implements AsyncDisposable {
     const last = this.#lease;
     if (last?.signal.aborted === false) return last;
     const { signal } = this.#scope;
-    const term = await leases.grantWithoutKeepAlive({
+    const term = await leases.grantUnrenewed({
       ttl: this.#ttl,
       signal,
       timeoutMs: Infinity,
@@ -261,7 +264,7 @@ export class Registration implements AsyncDisposable {
     try {
       for await (const event of follow(context, { key: this.key, initial: true, signal })) {
         if (event.type === "reset") {
-          await this.#correct(event.entries[0] ?? null, { lease, signal });
+          await this.#restoreKey(event.entries[0] ?? null, { lease, signal });
         } else if (event.revision !== this.#written?.modRevision || event.type !== "put") return;
       }
     } finally {
@@ -269,7 +272,7 @@ export class Registration implements AsyncDisposable {
     }
   }
 
-  async #correct(
+  async #restoreKey(
     found: StoredEntry | null,
     { lease, signal }: { readonly lease: KeepAlive; readonly signal: AbortSignal },
   ): Promise<void> {
@@ -282,7 +285,7 @@ export class Registration implements AsyncDisposable {
     // A store without an id can be replaced unnoticed. If a key that we did not create has our
     // lease id, that id now belongs to somebody else.
     const isForeign = hasLease && !isCreator && !this.#mayHaveWritten;
-    if (isUnproven || isForeign) throw unprovenError();
+    if (isUnproven || isForeign) throw replacedStoreError();
     this.#generation = generation;
     this.#lifecycle.failure = undefined;
     const value = this.#values.newest;
@@ -293,7 +296,7 @@ export class Registration implements AsyncDisposable {
       return this.#report(takenError(this.key, { isOwn: places.has(found.lease ?? "") }));
     }
     const ifUnchanged = found && { modRevision: found.modRevision };
-    const request = inStoreOf(term, {
+    const request = withStoreLostSignal(term, {
       signal,
       timeoutMs: Infinity,
       ...this.#lifecycle.requestLimit,
@@ -307,7 +310,7 @@ export class Registration implements AsyncDisposable {
       this.#lifecycle.onSuccess();
     } catch (error) {
       this.#mayHaveWritten ||= error instanceof KvError && error.outcome === "unknown";
-      const isRefused = error instanceof KvError && !mayPass(error);
+      const isRefused = error instanceof KvError && !isTransient(error);
       if (!isRefused || !this.#values.maybeRefuse(value, error) || value.isAbandoned) throw error;
       this.#valueChanged.abort();
     }
@@ -325,7 +328,7 @@ export class Registration implements AsyncDisposable {
 }
 
 /** Whether an error is transient, so that a later round may succeed without anybody's intervention. */
-function mayPass(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   if (!(error instanceof KvError)) return false;
   return error.retryable || error.outcome === "unknown" ||
     ["session_expired", "lease_not_found", "precondition_failed"].includes(error.code);
@@ -335,7 +338,7 @@ function closedError(): DOMException {
   return new DOMException("The registration is closed", "AbortError");
 }
 
-function unprovenError(): KvError {
+function replacedStoreError(): KvError {
   const detail = { code: "lease_not_found", retryable: true, outcome: "not_applied" } as const;
   return new KvError("Cannot keep the lease: Its store was replaced", detail);
 }

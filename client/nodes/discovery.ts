@@ -10,14 +10,14 @@ import { hasShape } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
 import type { KnownMember } from "./endpoint_table.ts";
-import { Questions } from "./questions.ts";
+import { Probes } from "./probes.ts";
 import { StoreMonitor } from "./store_monitor.ts";
 
 /**
  * The longest time that a write waits until the configured endpoints have reported their cluster
  * ids, in milliseconds.
  */
-const INTRODUCTION_MS_MAX = 500;
+const CLUSTER_ID_WAIT_MS_MAX = 500;
 /** The interval at which the client asks for the members. */
 const REFRESH_MS = 60_000;
 /**
@@ -54,17 +54,17 @@ export interface DiscoveryContext {
  */
 export class Discovery {
   readonly #context: DiscoveryContext;
-  readonly #questions: Questions;
+  readonly #probes: Probes;
   readonly #storeMonitor: StoreMonitor;
   /** The callbacks of writes that wait until every configured endpoint has responded or failed. */
   readonly #waiting: (() => void)[] = [];
-  #patientUntilMs: number | null = null;
+  #waitUntilMs: number | null = null;
   #startedMs: number | null = null;
   /**
    * The results of the first pings, held back until the node of the first request has responded or
    * failed. This lets that node, rather than the quickest, decide which store the client uses.
    */
-  #held: [endpoint: string, result: AttemptResult][] | null = null;
+  #heldPings: [endpoint: string, result: AttemptResult][] | null = null;
   #lastMs = -Infinity;
   /** The last time at which a node of the client's store responded. */
   #heardMs = -Infinity;
@@ -79,13 +79,13 @@ export class Discovery {
 
   constructor(context: DiscoveryContext) {
     this.#context = context;
-    this.#questions = new Questions({
+    this.#probes = new Probes({
       ...context,
-      onHealth: (...news) => void (this.#held?.push(news) ?? this.note(...news)),
+      onHealth: (...news) => void (this.#heldPings?.push(news) ?? this.note(...news)),
     });
     this.#storeMonitor = new StoreMonitor({
       ...context,
-      questions: this.#questions,
+      probes: this.#probes,
       onChanged: () => this.#onStoreChanged(),
       onResponse: (endpoint, from) => this.onResponse(endpoint, from),
     });
@@ -102,9 +102,9 @@ export class Discovery {
     if (this.#startedMs !== null) return;
     this.#startedMs = timers.nowMs();
     if (endpoints.unasked.length < endpoints.urls.length) return;
-    this.#held = [];
+    this.#heldPings = [];
     for (const other of endpoints.unasked) {
-      if (other !== endpoint) void this.#questions.ask(other, "ping");
+      if (other !== endpoint) void this.#probes.ask(other, "ping");
     }
   }
 
@@ -119,11 +119,11 @@ export class Discovery {
     if (from === null || failure?.kind === "unrecognized") {
       endpoints.onNoResponse(endpoint, timers.nowMs());
       this.checkOthers();
-      this.#storeMonitor.review();
+      this.#storeMonitor.check();
     } else if (this.onResponse(endpoint, from) && isUnavailable(result)) {
       // Another node may be able to serve the request.
       endpoints.onUnavailable(endpoint, from);
-      if (from.leaderId === null) this.#storeMonitor.review();
+      if (from.leaderId === null) this.#storeMonitor.check();
     }
   }
 
@@ -142,7 +142,7 @@ export class Discovery {
     } else {
       endpoints.backOff(endpoint, timers.nowMs());
       this.#endStreams(endpoint);
-      this.#storeMonitor.review();
+      this.#storeMonitor.check();
     }
     this.checkOthers();
     return isOurs;
@@ -165,7 +165,7 @@ export class Discovery {
    * none. A new store generates its id just after it has begun to serve, and a watch over HTTP does
    * not announce it.
    */
-  async askForStoreId(endpoint: string, stream: RequestScope): Promise<void> {
+  async pollStoreId(endpoint: string, stream: RequestScope): Promise<void> {
     const { endpoints } = this.#context;
     for (let pauseMs = STORE_ID_PAUSE_MS_FIRST; pauseMs < STREAM_CHECK_MS; pauseMs *= 2) {
       if (!endpoints.stores.current.storeId || !endpoints.stores.lacksStoreId(endpoint)) return;
@@ -196,12 +196,12 @@ export class Discovery {
   /** Probes the endpoints that are new, and those that have failed and whose backoff is over. */
   checkOthers(): void {
     const { timers, endpoints } = this.#context;
-    this.#noteHeld();
+    this.#noteHeldPings();
     for (const endpoint of endpoints.toTry(timers.nowMs())) {
       void (endpoints.stores.isOfOtherStore(endpoint) ? this.check(endpoint) : this.ping(endpoint));
     }
     if (endpoints.unasked.length > 0) return;
-    this.#patientUntilMs = null;
+    this.#waitUntilMs = null;
     for (const go of this.#waiting.splice(0)) go();
   }
 
@@ -209,15 +209,15 @@ export class Discovery {
    * Waits briefly until the configured endpoints have reported their cluster ids, so that a write
    * is not sent while they might belong to different clusters.
    */
-  async introduce(scope: RequestScope): Promise<void> {
+  async awaitClusterIds(scope: RequestScope): Promise<void> {
     const { timers, endpoints } = this.#context;
     if (endpoints.unasked.length === 0) return;
     for (const endpoint of endpoints.unasked) void this.ping(endpoint);
-    this.#patientUntilMs ??= timers.nowMs() + INTRODUCTION_MS_MAX;
-    const introduced = new Promise<void>((resolve) => this.#waiting.push(resolve));
+    this.#waitUntilMs ??= timers.nowMs() + CLUSTER_ID_WAIT_MS_MAX;
+    const allReported = new Promise<void>((resolve) => this.#waiting.push(resolve));
     await scope.waitFor(
-      introduced,
-      Math.min(this.#patientUntilMs - timers.nowMs(), scope.remainingMs / 3),
+      allReported,
+      Math.min(this.#waitUntilMs - timers.nowMs(), scope.remainingMs / 3),
     );
   }
 
@@ -228,7 +228,7 @@ export class Discovery {
   async recheck(scope: RequestScope): Promise<void> {
     const asked = Promise.all(this.#context.endpoints.urls.map((endpoint) => this.check(endpoint)))
       .then(() => this.#storeMonitor.underWay);
-    await scope.waitFor(asked, Math.min(INTRODUCTION_MS_MAX, scope.remainingMs / 3));
+    await scope.waitFor(asked, Math.min(CLUSTER_ID_WAIT_MS_MAX, scope.remainingMs / 3));
   }
 
   /**
@@ -238,8 +238,8 @@ export class Discovery {
    * @returns Whether the node has responded, and belongs to the client's store.
    */
   async ping(endpoint: string): Promise<boolean> {
-    this.#noteHeld();
-    await this.#questions.ask(endpoint, "ping");
+    this.#noteHeldPings();
+    await this.#probes.ask(endpoint, "ping");
     return this.#context.endpoints.responsiveUrls.includes(endpoint);
   }
 
@@ -248,22 +248,22 @@ export class Discovery {
    * node a proxy leads to now.
    */
   async check(endpoint: string): Promise<void> {
-    await this.#questions.ask(endpoint, "health");
+    await this.#probes.ask(endpoint, "health");
   }
 
   /** Resolves when the background requests that are now in flight have ended. */
   async settled(): Promise<void> {
-    await this.#questions.settled();
+    await this.#probes.settled();
   }
 
-  #noteHeld(): void {
-    const held = this.#held;
+  #noteHeldPings(): void {
+    const held = this.#heldPings;
     if (held === null) return;
     // Drop results that are stale: the first request may have been aborted long ago.
     if (this.#context.timers.nowMs() - this.#startedMs! > DIAL_MS_MAX) held.length = 0;
     // `note` calls this method again before it pings, and so pings no node whose result is still held.
     while (held.length > 0) this.note(...held.shift()!);
-    this.#held = null;
+    this.#heldPings = null;
   }
 
   /** Forgets the member list of the previous store, and ends all open watch streams. */
@@ -295,14 +295,14 @@ export class Discovery {
     void this.#learn(endpoint, this.#membersIndex.named < 0 ? "status" : "members");
   }
 
-  async #learn(endpoint: string, question: "status" | "members"): Promise<void> {
+  async #learn(endpoint: string, probe: "status" | "members"): Promise<void> {
     const { endpoints, mayReach } = this.#context;
     const reachable = (members: readonly KnownMember[]) =>
       members.filter(({ url }) => mayReach(url));
     // A request that is already in flight may return the list from before the latest change.
-    const earlier = this.#questions.underWay(endpoint, "members");
+    const earlier = this.#probes.underWay(endpoint, "members");
     if (earlier !== undefined) await earlier;
-    const result = await this.#questions.ask(endpoint, question);
+    const result = await this.#probes.ask(endpoint, probe);
     if (result?.kind !== "success" || isOtherStore(endpoints.stores.current, result.from)) return;
     const { body } = result;
     if (hasShape(body, OPERATIONS.members.response)) {

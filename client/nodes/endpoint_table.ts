@@ -34,7 +34,7 @@ export interface Endpoint {
    * The end of the backoff after a failure. The endpoint is not used before then, unless no other
    * is left.
    */
-  backoffUntilMs: number;
+  retryAtMs: number;
 }
 
 /** All endpoints that a client knows: those passed to `connect`, and those that it has discovered. */
@@ -68,7 +68,7 @@ export class EndpointTable {
       wasMember: false,
       isUp: false,
       failures: 0,
-      backoffUntilMs: 0,
+      retryAtMs: 0,
     };
     this.all = [...this.all, endpoint];
     return endpoint;

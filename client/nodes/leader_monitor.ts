@@ -25,7 +25,7 @@ export interface LeaderMonitorContext {
 export interface MonitoredAttempt {
   readonly endpoint: string;
   /** Called when another node reports a new leader. */
-  readonly onLeaderReplaced: () => void;
+  readonly onNewLeader: () => void;
 }
 
 /** The attempts that wait for one leader. */
@@ -89,7 +89,7 @@ export class LeaderMonitor {
     for (const other of endpoints.responsiveUrls.filter((url) => url !== endpoint)) {
       void discovery.ping(other).then(() => {
         const isReplaced = endpoints.leaderId !== null && endpoints.leaderId !== leaderId;
-        if (isReplaced) attempts.forEach((attempt) => attempt.onLeaderReplaced());
+        if (isReplaced) attempts.forEach((attempt) => attempt.onNewLeader());
       });
     }
   }

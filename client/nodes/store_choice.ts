@@ -81,7 +81,7 @@ export class StoreChoice {
    * them the program means; else null.
    */
   get split(): string | null {
-    const rival = this.#table.all.find((each) => this.#isRival(each));
+    const rival = this.#table.all.find((each) => this.#isAmbiguous(each));
     const store = rival?.source;
     if (store === undefined) return null;
     const other = this.#table.all.find(({ source = {} }) => isOtherStore(source, store));
@@ -95,7 +95,7 @@ export class StoreChoice {
    * Whether a conflict between stores (`split`) may resolve by itself: the store is being replaced,
    * or a silent node may come back as a member of another store.
    */
-  get isSplitInDoubt(): boolean {
+  get isSplitTransient(): boolean {
     return this.mayBeReplaced ||
       this.#table.all.some((each) => each.isGiven && each.source?.clusterId && !each.isUp);
   }
@@ -131,12 +131,12 @@ export class StoreChoice {
 
   /** Changes to the store that has replaced the client's, if the reports prove one. */
   maybeChange(reports: readonly QuorumReport[]): boolean {
-    const witnesses = reports.map(({ url, source, lacksQuorum }) => (
+    const evidence = reports.map(({ url, source, lacksQuorum }) => (
       { store: source, lacksQuorum, wasMember: this.#table.find(url)?.wasMember === true }
     ));
     this.#hasOutlivedSwitch = this.isSwitched &&
-      witnesses.some(({ store, lacksQuorum }) => !lacksQuorum && !isOtherStore(this.#store, store));
-    const successor = successorOf(this.#store, witnesses);
+      evidence.some(({ store, lacksQuorum }) => !lacksQuorum && !isOtherStore(this.#store, store));
+    const successor = successorOf(this.#store, evidence);
     if (successor === null) return false;
     this.#formerStore = this.#store;
     this.#store = successor;
@@ -177,7 +177,7 @@ export class StoreChoice {
    * configured and has never belonged to the client's store, if it is a proxy that has switched away
    * while the client's store still works, or if the client's previous store is serving there again.
    */
-  #isRival(endpoint: Endpoint): boolean {
+  #isAmbiguous(endpoint: Endpoint): boolean {
     const { source, isGiven, wasMember, isUp } = endpoint;
     if (source === undefined || !isUp || !this.isForeign(endpoint)) return false;
     if (isGiven && this.#hasOutlivedSwitch && this.isSwitched) return true;

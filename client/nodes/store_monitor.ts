@@ -5,12 +5,12 @@ import type { AttemptResult } from "../connection/attempt.ts";
 import { KvError } from "../kv_error.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
-import type { Questions } from "./questions.ts";
+import type { Probes } from "./probes.ts";
 import type { QuorumReport } from "./store_choice.ts";
 
 export interface StoreMonitorContext {
   readonly endpoints: EndpointPicker;
-  readonly questions: Questions;
+  readonly probes: Probes;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
   /** Called when the client has changed its store. */
@@ -27,7 +27,7 @@ export interface StoreMonitorContext {
  */
 export class StoreMonitor {
   readonly #context: StoreMonitorContext;
-  #review: Promise<void> | null = null;
+  #runningCheck: Promise<void> | null = null;
   #storeLost = new AbortController();
 
   constructor(context: StoreMonitorContext) {
@@ -43,13 +43,13 @@ export class StoreMonitor {
 
   /** Resolves when the running check has ended; null if none is running. */
   get underWay(): Promise<void> | null {
-    return this.#review;
+    return this.#runningCheck;
   }
 
   /** Starts a check if another store responds at a member's URL, unless a check is already running. */
-  review(): void {
-    if (this.#review !== null || !this.#context.endpoints.stores.mayBeReplaced) return;
-    this.#review = this.#followSuccessor().finally(() => this.#review = null);
+  check(): void {
+    if (this.#runningCheck !== null || !this.#context.endpoints.stores.mayBeReplaced) return;
+    this.#runningCheck = this.#followSuccessor().finally(() => this.#runningCheck = null);
   }
 
   async #followSuccessor(): Promise<void> {
@@ -84,14 +84,14 @@ export class StoreMonitor {
    * read. Returns null if no node responded.
    */
   async #reportOf(url: string): Promise<QuorumReport | null> {
-    const { endpoints, questions } = this.#context;
-    const { from = null } = await questions.ask(url, "health") ?? {};
+    const { endpoints, probes } = this.#context;
+    const { from = null } = await probes.ask(url, "health") ?? {};
     if (from === null) return null;
     const known = endpoints.stores.foreignSourceOf(url);
     if (known !== undefined) return { url, source: known, lacksQuorum: false };
     // A proxy responds for a node that is down, and a node that is starting has no store yet.
     if (from.nodeId === null && !from.clusterId) return null;
-    const read = await questions.ask(url, "quorum");
+    const read = await probes.ask(url, "quorum");
     return { url, source: from, lacksQuorum: read !== null && showsNoQuorum(read) };
   }
 }

@@ -83,9 +83,9 @@ export function timeoutOf(
 }
 
 /** Returns the error of a request whose endpoints belong to different clusters. */
-export function splitErrorOf({ split, isSplitInDoubt }: StoreChoice, outcome: Outcome): KvError {
+export function splitErrorOf({ split, isSplitTransient }: StoreChoice, outcome: Outcome): KvError {
   // The members of a restored cluster come back one by one, so the conflict may be temporary.
-  const detail = { code: "different_clusters", retryable: isSplitInDoubt, outcome } as const;
+  const detail = { code: "different_clusters", retryable: isSplitTransient, outcome } as const;
   return new KvError(`The endpoints belong to different clusters: ${split}`, detail);
 }
 

@@ -11,7 +11,7 @@ export interface LimiterOptions {
   /** The time after which a call that still runs gives its slot to the next; never if not given. */
   readonly holdMsMax?: number;
   /** Returns the reason why the running calls are stuck, if known, for the message of a timeout. */
-  readonly obstacle?: () => Error | undefined;
+  readonly waitReason?: () => Error | undefined;
   /**
    * A second limiter that calls must pass after this one. Its successes restart the timeouts of the
    * calls that wait here.
@@ -109,7 +109,7 @@ export class Limiter {
       };
       const check = () => {
         if (leftMs() > 0) cancel = timers.after(leftMs(), check);
-        else end(() => reject(stillWaiting(timeoutMs, this.#options.obstacle?.())));
+        else end(() => reject(stillWaiting(timeoutMs, this.#options.waitReason?.())));
       };
       const admit = () => end(() => resolve(this.#start(Math.ceil(leftMs()))));
       const waiter: Waiter = { admit, previous: this.#last };
@@ -134,10 +134,10 @@ export class Limiter {
   }
 }
 
-function stillWaiting(timeoutMs: number, obstacle: Error | undefined): KvError {
+function stillWaiting(timeoutMs: number, waitReason: Error | undefined): KvError {
   const error = new KvError(
     `Gave up after ${timeoutMs} ms: Earlier requests are still waiting for responses`,
     { code: "timeout", retryable: true, outcome: "not_applied" },
   );
-  return withCause(error, obstacle);
+  return withCause(error, waitReason);
 }

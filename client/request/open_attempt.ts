@@ -4,7 +4,7 @@ import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal
 import {
   type AttemptFailure,
   type AttemptResult,
-  otherStore,
+  otherStoreFailure,
   outcomeOf,
   unrecognized,
 } from "../connection/attempt.ts";
@@ -76,7 +76,7 @@ export function checkResult<T>(
   if (isOtherStore(store, result.from ?? {})) {
     discard(result);
     const outcome = result.kind === "success" ? "unknown" : outcomeOf(result.failure);
-    return { kind: "failure", failure: otherStore(outcome) };
+    return { kind: "failure", failure: otherStoreFailure(outcome) };
   }
   if (result.kind === "failure") {
     return { kind: "failure", failure: hasSession ? inSession(result.failure) : result.failure };

@@ -15,7 +15,7 @@ import {
 import { backoffMs } from "../time/backoff.ts";
 
 /** The input of {@linkcode decideRetry}: a failed attempt, and the state of its request. */
-export interface RetryQuestion {
+export interface RetryInput {
   readonly failure: AttemptFailure;
   readonly request: RequestKind;
   /** The number of attempts, including this one. */
@@ -58,15 +58,15 @@ const HEDGE_DELAY_MS_ENDLESS = 5_000;
 export const RESPONSE_MS_MAX: number = SERVER_MS_MAX + 2 * HEDGE_DELAY_MS_ENDLESS;
 
 /** Decides the next step after a failed attempt. */
-export function decideRetry(question: RetryQuestion): RetryDecision {
-  const { failure, request, timeoutMs } = question;
+export function decideRetry(input: RetryInput): RetryDecision {
+  const { failure, request, timeoutMs } = input;
   const unknown = request !== "read" &&
-    (question.mayBeApplied || outcomeOf(failure) === "unknown");
-  const nextStep = nextStepOf(question);
+    (input.mayBeApplied || outcomeOf(failure) === "unknown");
+  const nextStep = nextStepOf(input);
   if (nextStep === "final") return { kind: unknown ? "unknown" : "give_up" };
-  const afterMs = backoffMs(question.attempts, question.random);
+  const afterMs = backoffMs(input.attempts, input.random);
   const isAtRisk = request !== "read" && !unknown;
-  if (!hasTimeFor({ startMs: question.elapsedMs + afterMs, timeoutMs, isAtRisk })) {
+  if (!hasTimeFor({ startMs: input.elapsedMs + afterMs, timeoutMs, isAtRisk })) {
     return { kind: "timeout", outcome: unknown ? "unknown" : "not_applied" };
   }
   return { kind: nextStep, afterMs };
@@ -93,8 +93,8 @@ export function hedgeDelayMsOf(remainingMs: number): number {
   return Math.min(Math.max(HEDGE_DELAY_MS_MIN, remainingMs * HEDGE_DELAY_SHARE), RESPONSE_MS_MAX);
 }
 
-function nextStepOf(question: RetryQuestion): "retry" | "retry_in_new_session" | "final" {
-  const { failure, request, mayBeApplied } = question;
+function nextStepOf(input: RetryInput): "retry" | "retry_in_new_session" | "final" {
+  const { failure, request, mayBeApplied } = input;
   // Only the last copy of a resent request counts here. If that was refused, another attempt is no
   // more likely to apply the change twice than that copy was.
   if (request === "admin" && lastCopyOutcomeOf(failure) === "unknown") return "final";

@@ -6,7 +6,7 @@
 import type { Fetch } from "../connection/http.ts";
 import * as deno from "./deno.ts";
 import * as node from "./node.ts";
-import type { FetchPool, Network } from "./offers.ts";
+import type { FetchPool, Network } from "./network.ts";
 import type { TlsOptions } from "./tls_options.ts";
 import * as web from "./web.ts";
 

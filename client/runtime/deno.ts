@@ -9,8 +9,8 @@ import { deno, type HttpClient } from "./deno_api.ts";
 import { denoDial } from "./deno_dial.ts";
 import { fetchLookups } from "./deno_lookups.ts";
 import { isLocal, mayUseProxy, ProxyBypass } from "./deno_proxy.ts";
-import { keeper } from "./idle_sockets.ts";
-import type { FetchPool, Network } from "./offers.ts";
+import { idleSocketCloser } from "./idle_sockets.ts";
+import type { FetchPool, Network } from "./network.ts";
 import { TcpWebSocket } from "./tcp_web_socket.ts";
 import type { TlsOptions } from "./tls_options.ts";
 import { isClassMocked, isFetchReplaced } from "./web.ts";
@@ -69,7 +69,7 @@ export function denoSockets(
   tls: TlsOptions | undefined,
   classOptionsOf: (url: string) => object,
 ): OpenSocket {
-  const keep = keeper();
+  const keep = idleSocketCloser();
   const dial = denoDial(tls ?? {});
   return (url, protocol) =>
     isDirect(url) && !isClassMocked()

@@ -1,7 +1,7 @@
 // The parts of Deno's API that the client uses. They are declared here because the client also runs
 // elsewhere, and is type-checked without Deno's types.
 
-import type { TcpConnection } from "./offers.ts";
+import type { TcpConnection } from "./network.ts";
 
 interface DenoApi {
   readonly env: { get(name: string): string | undefined };

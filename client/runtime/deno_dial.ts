@@ -2,7 +2,7 @@
 
 import { addressOf } from "@raftkv/core/api/address/internal";
 import { deno, type DenoConnection } from "./deno_api.ts";
-import type { Dial, TcpConnection } from "./offers.ts";
+import type { Dial, TcpConnection } from "./network.ts";
 import type { TlsOptions } from "./tls_options.ts";
 
 /**
@@ -18,7 +18,7 @@ const silentServers = new Set<string>();
 export function denoDial({ ca, ...own }: TlsOptions): Dial {
   return async (url, signal) => {
     const { host: hostname, port } = addressOf(url);
-    if (silentServers.has(url.origin)) await anyAnswer(url, signal);
+    if (silentServers.has(url.origin)) await awaitAnyResponse(url, signal);
     const plain = await deno().connect({ hostname, port, signal });
     closeWith(signal, plain).setNoDelay();
     if (url.protocol === "ws:") return connectionOf(plain);
@@ -42,7 +42,7 @@ export function denoDial({ ca, ...own }: TlsOptions): Dial {
  * avoids `startTls` and `connectTls`, which keep their socket open until the handshake ends, even
  * after `close`. Each dial of a frozen node would otherwise leak a socket.
  */
-async function anyAnswer(url: URL, signal: AbortSignal): Promise<void> {
+async function awaitAnyResponse(url: URL, signal: AbortSignal): Promise<void> {
   const socket = new WebSocket(url);
   await new Promise((resolve) => {
     socket.onopen = socket.onerror = resolve;

@@ -2,7 +2,7 @@
 
 import { addressOf } from "@raftkv/core/api/address/internal";
 import { SLOW_MS } from "../connection/limits.ts";
-import { type Lookups, unanswered } from "../connection/lookups.ts";
+import { dnsWaitMessage, type Lookups } from "../connection/lookups.ts";
 import { systemTimers, type Timers } from "../time/timers.ts";
 import { mayUseProxy } from "./deno_proxy.ts";
 import { builtIn } from "./node_api.ts";
@@ -10,7 +10,7 @@ import { builtIn } from "./node_api.ts";
 const NEEDS_NO_DNS = /^(?:\[|[\d.]+$|localhost$)/;
 
 /** Deno hides the DNS lookups of its `fetch`, so the client runs its own to see whether DNS answers. */
-export class StandInLookups implements Lookups {
+export class ShadowLookups implements Lookups {
   readonly #lookUp: (url: URL) => Promise<boolean>;
   readonly #timers: Timers;
   readonly #pending = new Set<string>();
@@ -18,7 +18,7 @@ export class StandInLookups implements Lookups {
    * The time at which each host last resolved. For a short time after it, all clients that waited
    * may dial.
    */
-  readonly #answeredMs = new Map<string, number>();
+  readonly #resolvedMs = new Map<string, number>();
 
   /** @param lookUp Looks up the host of a URL, and resolves to whether it has an address. */
   constructor(lookUp: (url: URL) => Promise<boolean>, timers: Timers = systemTimers) {
@@ -27,25 +27,25 @@ export class StandInLookups implements Lookups {
   }
 
   /** Returns a message if the client's own lookup of the URL's host is still pending; else null. */
-  obstacleOf(url: string): string | null {
+  waitReasonOf(url: string): string | null {
     const { hostname } = new URL(url);
-    return this.#pending.has(hostname) ? unanswered(hostname) : null;
+    return this.#pending.has(hostname) ? dnsWaitMessage(hostname) : null;
   }
 
   /**
    * Starts a lookup of the URL's host, unless it needs no DNS, is being looked up, or has just
    * resolved.
    */
-  suspect(text: string): void {
+  onRedial(text: string): void {
     const url = new URL(text);
     const { hostname } = url;
     if (NEEDS_NO_DNS.test(hostname) || this.#pending.has(hostname)) return;
-    if (this.#timers.nowMs() - (this.#answeredMs.get(hostname) ?? -Infinity) < SLOW_MS) return;
+    if (this.#timers.nowMs() - (this.#resolvedMs.get(hostname) ?? -Infinity) < SLOW_MS) return;
     this.#pending.add(hostname);
     // If the lookup cannot run at all, the client has no reason to hold a dial back.
     void this.#lookUp(url).catch(() => true).then((hasAddress) => {
       this.#pending.delete(hostname);
-      if (hasAddress) this.#answeredMs.set(hostname, this.#timers.nowMs());
+      if (hasAddress) this.#resolvedMs.set(hostname, this.#timers.nowMs());
     });
   }
 }
@@ -64,4 +64,4 @@ function lookUp(url: URL): Promise<boolean> {
  * Tracks DNS for Deno's `fetch`. All clients of the process use it, since they share the lookup
  * threads.
  */
-export const fetchLookups: Lookups = /* @__PURE__ */ new StandInLookups(lookUp);
+export const fetchLookups: Lookups = /* @__PURE__ */ new ShadowLookups(lookUp);

@@ -3,13 +3,13 @@
 // or a mock must get the connection.
 
 import { addressOf } from "@raftkv/core/api/address/internal";
-import { type Lookups, unanswered } from "../connection/lookups.ts";
+import { dnsWaitMessage, type Lookups } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
-import { keeper } from "./idle_sockets.ts";
+import { idleSocketCloser } from "./idle_sockets.ts";
 import { builtIn } from "./node_api.ts";
 import { httpsFetch } from "./node_fetch.ts";
 import { ownLookups } from "./node_lookups.ts";
-import type { Dial, Network } from "./offers.ts";
+import type { Dial, Network } from "./network.ts";
 import { failingSocket, TcpWebSocket } from "./tcp_web_socket.ts";
 import type { TlsOptions } from "./tls_options.ts";
 import { GLOBAL_FETCH, isClassMocked, isFetchReplaced } from "./web.ts";
@@ -33,7 +33,7 @@ export function networkOf(tls: TlsOptions | undefined): Network {
 }
 
 function socketsOf(tls: TlsOptions | undefined): OpenSocket {
-  const keep = keeper();
+  const keep = idleSocketCloser();
   const dial = dialOf(tls ?? {});
   return (url, protocol) => {
     // With `tls`, the requests over HTTP use no dispatcher either.
@@ -91,14 +91,14 @@ const NODE_LOOKUPS_MAX = 2;
  * is held back, and lookups pile up while DNS is silent.
  */
 export const fetchLookups: Lookups = {
-  obstacleOf(url) {
+  waitReasonOf(url) {
     const requests = scope.process._getActiveRequests?.() ?? [];
     const hosts = requests.map(({ hostname }) => hostname).filter((each) => each !== undefined);
     const { hostname } = new URL(url);
     const index = hosts.indexOf(hostname);
-    if (index < NODE_LOOKUPS_MAX) return index < 0 ? null : unanswered(hostname);
+    if (index < NODE_LOOKUPS_MAX) return index < 0 ? null : dnsWaitMessage(hostname);
     const running = [...new Set(hosts.slice(0, NODE_LOOKUPS_MAX))].join(" and ");
-    return `${unanswered(running)}, and that of ${hostname} waits behind it`;
+    return `${dnsWaitMessage(running)}, and that of ${hostname} waits behind it`;
   },
-  suspect() {},
+  onRedial() {},
 };

@@ -1,6 +1,6 @@
 // The types of the parts of Node's modules that the client uses.
 
-import type { TcpConnection } from "./offers.ts";
+import type { TcpConnection } from "./network.ts";
 
 interface Modules {
   "node:dns": { readonly lookup: LookUp };
@@ -11,10 +11,14 @@ interface Modules {
 }
 
 /** The arguments with which `dns.lookup` calls back. */
-export type Answer = readonly [error: Error | null, ...addresses: unknown[]];
+export type LookupResult = readonly [error: Error | null, ...addresses: unknown[]];
 
 /** A function like `dns.lookup`. */
-export type LookUp = (host: string, options: object, onDone: (...answer: Answer) => void) => void;
+export type LookUp = (
+  host: string,
+  options: object,
+  onDone: (...answer: LookupResult) => void,
+) => void;
 
 interface Connector {
   connect(options: object): Omit<TcpConnection, "chunks"> & AsyncIterable<Uint8Array> & {

@@ -4,7 +4,7 @@
 import type { Fetch } from "../connection/http.ts";
 import { type Body, builtIn, type Incoming, type Session } from "./node_api.ts";
 import { ownLookups } from "./node_lookups.ts";
-import type { FetchPool } from "./offers.ts";
+import type { FetchPool } from "./network.ts";
 import type { TlsOptions } from "./tls_options.ts";
 
 /** Returns a `fetch` with a private CA or a client certificate. */

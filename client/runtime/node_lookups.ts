@@ -6,18 +6,18 @@
 
 import { systemTimers, type Timers } from "../time/timers.ts";
 import { SLOW_MS } from "../connection/limits.ts";
-import { type Lookups, unanswered } from "../connection/lookups.ts";
-import { type Answer, builtIn, type LookUp } from "./node_api.ts";
+import { dnsWaitMessage, type Lookups } from "../connection/lookups.ts";
+import { builtIn, type LookUp, type LookupResult } from "./node_api.ts";
 
 interface Host {
   /**
    * The result of the host's last successful lookup; undefined if there is none, or DNS has since
    * denied the name.
    */
-  known: Answer | undefined;
+  known: LookupResult | undefined;
   /** The lookup that is in progress, and the callbacks that wait for it. */
   pending:
-    | { readonly startMs: number; readonly waiters: Set<(answer: Answer) => void> }
+    | { readonly startMs: number; readonly waiters: Set<(answer: LookupResult) => void> }
     | undefined;
 }
 
@@ -41,7 +41,7 @@ export class SharedLookups implements Lookups {
     this.#hosts.set(name, host);
     const { startMs, waiters } = host.pending ?? this.#begin(host, { name, options });
     const { known } = host;
-    const finish = (answer: Answer) => {
+    const finish = (answer: LookupResult) => {
       waiters.delete(finish);
       cancel();
       onDone(...answer);
@@ -51,19 +51,24 @@ export class SharedLookups implements Lookups {
     waiters.add(finish);
   };
 
-  obstacleOf(url: string): string | null {
+  waitReasonOf(url: string): string | null {
     const { hostname } = new URL(url);
     const host = this.#hosts.get(hostname);
-    return host?.pending !== undefined && host.known === undefined ? unanswered(hostname) : null;
+    return host?.pending !== undefined && host.known === undefined
+      ? dnsWaitMessage(hostname)
+      : null;
   }
 
-  suspect(): void {}
+  onRedial(): void {}
 
   #begin(
     host: Host,
     { name, options }: { readonly name: string; readonly options: object },
   ): NonNullable<Host["pending"]> {
-    const pending = { startMs: this.#timers.nowMs(), waiters: new Set<(answer: Answer) => void>() };
+    const pending = {
+      startMs: this.#timers.nowMs(),
+      waiters: new Set<(answer: LookupResult) => void>(),
+    };
     this.#lookUp(name, options, (...answer) => {
       const [error] = answer;
       host.pending = undefined;

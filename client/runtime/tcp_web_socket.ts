@@ -4,7 +4,7 @@
 import { base64Of } from "../wire/base64.ts";
 import { encodeFrame, type Frame, FrameReader, joined, OPCODES } from "./frames.ts";
 import type { ClientSocket } from "../connection/socket.ts";
-import type { Dial, TcpConnection } from "./offers.ts";
+import type { Dial, TcpConnection } from "./network.ts";
 
 /**
  * The fixed text that a server appends to the handshake's key before hashing it, to prove that it

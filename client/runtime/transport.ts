@@ -7,7 +7,7 @@ import type { Fetch } from "../connection/http.ts";
 import { type Lookups, UNKNOWN_LOOKUPS } from "../connection/lookups.ts";
 import type { ClientSocket, OpenSocket } from "../connection/socket.ts";
 import { mayReach, networkOf, sendingOnce } from "./choice.ts";
-import type { FetchPool } from "./offers.ts";
+import type { FetchPool } from "./network.ts";
 import type { TlsOptions } from "./tls_options.ts";
 
 /** The options of `connect` that decide how the client connects to the nodes. */
@@ -26,7 +26,7 @@ export interface TransportOptions {
 }
 
 /** A {@linkcode Transport} with the functions that only its creator uses: `close` and `mayReach`. */
-export interface OwnTransport extends Transport, FetchPool {
+export interface OwnedTransport extends Transport, FetchPool {
   /** Whether the program may connect to a URL without triggering a permission prompt. */
   readonly mayReach: (url: string) => boolean;
 }
@@ -36,7 +36,7 @@ export interface OwnTransport extends Transport, FetchPool {
  *
  * @throws {TypeError} if the certificates cannot be used
  */
-export function transportOf(options: TransportOptions): OwnTransport {
+export function transportOf(options: TransportOptions): OwnedTransport {
   if (options.tls !== undefined && (options.fetch ?? options.fetchOnce) !== undefined) {
     throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
   }

@@ -3,8 +3,8 @@
 
 import { UNKNOWN_LOOKUPS } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
-import { keeper } from "./idle_sockets.ts";
-import type { FetchPool, Network } from "./offers.ts";
+import { idleSocketCloser } from "./idle_sockets.ts";
+import type { FetchPool, Network } from "./network.ts";
 import { failingSocket } from "./tcp_web_socket.ts";
 
 /**
@@ -24,7 +24,7 @@ function sockets(): OpenSocket | false {
   if (typeof WebSocket === "undefined") return false;
   // In workerd, a socket belongs to the request that has opened it.
   if (globalThis.navigator?.userAgent === "Cloudflare-Workers") return false;
-  const keep = keeper();
+  const keep = idleSocketCloser();
   // A page has no process that a socket would keep alive.
   if ((globalThis as { readonly process?: object }).process === undefined) {
     return (url, protocol) => keep(new WebSocket(url, protocol), url);

@@ -15,7 +15,7 @@ export interface LifecycleContext extends WatcherContext, Pick<Reporter, "report
   /** Tells a list whether a large page is still arriving. */
   readonly connections: Pick<Connections, "lastPartMs">;
   /** Returns the reason why requests are being retried. */
-  readonly obstacle: () => Error | undefined;
+  readonly waitReason: () => Error | undefined;
 }
 
 /** The options of the call that opens a mirror or a registration. */
@@ -113,9 +113,9 @@ export class Lifecycle {
   }
 
   #cause(): Error {
-    const { endpoints, obstacle } = this.#context;
+    const { endpoints, waitReason } = this.#context;
     const leaderless = endpoints.responsiveUrls.find((url) => endpoints.lacksLeader(url));
-    const outage = leaderless === undefined ? obstacle() : causeOf(leaderless, NO_LEADER);
+    const outage = leaderless === undefined ? waitReason() : causeOf(leaderless, NO_LEADER);
     return outage ?? this.failure ?? new Error(`No result from ${endpoints.urls.join(", ")}`);
   }
 

@@ -24,7 +24,7 @@ export function ownStoreWatch(
           // The other endpoints cannot be compared with a node that names no cluster.
           const recorder = message.from.clusterId ? discovery : endpoints;
           if (!recorder.onResponse(endpoint, message.from)) return;
-          if (!isAnnounced) void discovery.askForStoreId(endpoint, stream);
+          if (!isAnnounced) void discovery.pollStoreId(endpoint, stream);
         } else if (message.type === "events" && !hasEvents) {
           hasEvents = true;
           // A new store may have accepted the watch before it had an id.

@@ -124,7 +124,7 @@ export function messageText(part: unknown): string {
 }
 
 /** Copies fields, so that later changes by the program do not affect the request. */
-export function copied(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
+export function copyFields(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const copy = { ...fields };
   for (const name of Object.keys(copy)) {
     if (typeof copy[name] === "object") copy[name] = new RawValue(fieldText(name, copy[name]));

@@ -42,11 +42,11 @@ export class Alarm {
 export const RETRY_MS = 500;
 
 /** Whether an error is transient, so that the request may succeed once the outage is over. */
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   return error instanceof KvError && (error.retryable || error.code === "session_expired");
 }
 
 /** Whether the store has refused a write because it has reached its quota. */
-export function isFull(error: unknown): boolean {
+export function isQuotaExceeded(error: unknown): boolean {
   return error instanceof KvError && error.code === "quota_exceeded";
 }

@@ -39,7 +39,7 @@ export function withFailure(message: Message): Message {
  * Returns the mutations for a message without attempts left. They store it as failed, and write its
  * value to its `keysIfUndelivered`.
  */
-export async function givenUp(writer: QueueWriter, message: Message): Promise<Mutation[]> {
+export async function giveUpMutations(writer: QueueWriter, message: Message): Promise<Mutation[]> {
   const { keysIfUndelivered = [] } = message;
   const value = await encodeValue(message.value);
   return [

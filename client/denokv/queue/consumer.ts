@@ -12,10 +12,10 @@ import type { Connection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { decodeKey } from "../key_codec.ts";
 import { MAX, refusal } from "../refusal.ts";
-import { Alarm, isFull, isPassing, RETRY_MS } from "./alarm.ts";
+import { Alarm, isQuotaExceeded, isTransient, RETRY_MS } from "./alarm.ts";
 import { needsOwnClaim } from "./attempts.ts";
 import { Deliveries } from "./deliveries.ts";
-import type { Waiting } from "./delivery.ts";
+import type { WaitingMessage } from "./delivery.ts";
 import type { Claim } from "./held_claim.ts";
 import {
   copy,
@@ -24,12 +24,12 @@ import {
   keyIn,
   leaseValue,
   messageOf,
+  queueEntriesIn,
+  type QueueEntry,
   rangeIn,
   remove,
   set,
   SIGNAL_KEY,
-  type Stored,
-  storedIn,
   timeMsOf,
 } from "./layout.ts";
 import { WRITE_BYTES_MAX } from "./outbox.ts";
@@ -164,7 +164,7 @@ export class Consumer {
     }
   }
 
-  get #room(): number {
+  get #freeSlots(): number {
     return this.#concurrency - this.#deliveries.running;
   }
 
@@ -172,13 +172,13 @@ export class Consumer {
     // Wait for the watch first: its initial state starts the first claim.
     for (let idleMs = Infinity;;) {
       if (!this.#isSignalled && idleMs > 0) await this.#signalled.wait(idleMs);
-      await this.#until(() => this.#room > 0);
+      await this.#until(() => this.#freeSlots > 0);
       if (this.#stopped.signal.aborted) return;
       this.#isSignalled = false;
       try {
         idleMs = await this.#claimNext();
       } catch (error) {
-        if (!isPassing(error) && !isFull(error)) throw error;
+        if (!isTransient(error) && !isQuotaExceeded(error)) throw error;
         await this.#pause.wait(RETRY_MS);
         idleMs = 0;
       }
@@ -194,29 +194,29 @@ export class Consumer {
     const { count, countMax } = this.#last;
     // After a conflict, read more of the queue and claim a random part of it, which other consumers
     // are less likely to choose.
-    const limit = Math.min(countMax, Math.max(this.#room, count) * 4 ** this.#conflicts);
+    const limit = Math.min(countMax, Math.max(this.#freeSlots, count) * 4 ** this.#conflicts);
     const { due, later } = delayedAt(connection.dateMs());
     const [ready = [], delayed = [], [next] = [], leases = []] = (await connection.read([
       { ...rangeIn("ready"), limit },
       { ...due, limit },
       { ...later, limit: 1, keysOnly: true },
       { ...rangeIn("leases"), limit: 1, keysOnly: true },
-    ])).map(storedIn);
+    ])).map(queueEntriesIn);
     if (leases.length > 0) this.#reaper.onLeases();
     const head = delayed.length === 0 ? ready : [...ready, ...delayed].sort(byTime);
     if (head.length === 0 || this.#stopped.signal.aborted) {
       this.#conflicts = 0;
       return next === undefined ? Infinity : timeMsOf(next) - connection.dateMs();
     }
-    const size = Math.min(this.#room, CLAIM_MESSAGES_MAX);
+    const size = Math.min(this.#freeSlots, CLAIM_MESSAGES_MAX);
     const part = this.#conflicts === 0 ? 0 : connection.random() * Math.ceil(head.length / size);
     const first = Math.floor(part) * size;
-    await this.#claim(sharingClaim(this.#fitting(head.slice(first, first + size))));
+    await this.#claim(messagesForOneClaim(this.#fitting(head.slice(first, first + size))));
     return 0;
   }
 
   /** Returns as many of the first entries as fit into one write, and at least one. */
-  #fitting(entries: readonly Stored[]): readonly Stored[] {
+  #fitting(entries: readonly QueueEntry[]): readonly QueueEntry[] {
     let sizeBytes = 0;
     const fitting = entries.filter(({ value }, at) =>
       (sizeBytes += value.length) <= WRITE_BYTES_MAX || at === 0
@@ -226,7 +226,7 @@ export class Consumer {
     return fitting;
   }
 
-  async #claim(waiting: readonly Waiting[]): Promise<void> {
+  async #claim(waiting: readonly WaitingMessage[]): Promise<void> {
     const { connection } = this.#context;
     const first = waiting[0]!.entry;
     // The claim is named after its first message. Only one claim can take this version of that
@@ -257,8 +257,8 @@ export class Consumer {
     } catch (error) {
       // If the claim was written after all, nobody renews its lease, and a reaper ends it.
       const isInDoubt = error instanceof KvError && error.outcome === "unknown";
-      if (isClaimed || isInDoubt) this.#deliveries.disown(lease);
-      if (!isFull(error) || isClaimed) throw error;
+      if (isClaimed || isInDoubt) this.#deliveries.abandonClaim(lease);
+      if (!isQuotaExceeded(error) || isClaimed) throw error;
       return await this.#deliverUnclaimed(waiting);
     }
     this.#conflicts = Math.min(this.#conflicts + 1, CONFLICTS_COUNTED_MAX);
@@ -285,7 +285,7 @@ export class Consumer {
    * Runs the handler for messages without claiming them. A full store accepts only deletions, and the
    * queue's backlog may be what fills it. The price is that other consumers may get the same messages.
    */
-  async #deliverUnclaimed(waiting: readonly Waiting[]): Promise<void> {
+  async #deliverUnclaimed(waiting: readonly WaitingMessage[]): Promise<void> {
     const deliveries = this.#deliveries;
     if (this.#stopped.signal.aborted) return;
     let left = waiting.length;
@@ -302,8 +302,8 @@ export class Consumer {
 }
 
 /** Decodes entries, and returns the leading ones that may be claimed together (see `needsOwnClaim`). */
-function sharingClaim(entries: readonly Stored[]): readonly Waiting[] {
-  const waiting: Waiting[] = [];
+function messagesForOneClaim(entries: readonly QueueEntry[]): readonly WaitingMessage[] {
+  const waiting: WaitingMessage[] = [];
   for (const entry of entries) {
     const message = messageOf(entry);
     if (needsOwnClaim(message)) return waiting.length > 0 ? waiting : [{ entry, message }];
@@ -312,7 +312,7 @@ function sharingClaim(entries: readonly Stored[]): readonly Waiting[] {
   return waiting;
 }
 
-function byTime(one: Stored, other: Stored): number {
+function byTime(one: QueueEntry, other: QueueEntry): number {
   return timeMsOf(one) - timeMsOf(other);
 }
 

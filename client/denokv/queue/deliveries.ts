@@ -6,11 +6,11 @@ import type { Mutation } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import type { KvDelivery } from "../deno_kv.ts";
 import { encodeValue } from "../value_codec.ts";
-import { backoffMsOf, givenUp, withFailure } from "./attempts.ts";
-import { Delivery, type Waiting } from "./delivery.ts";
+import { backoffMsOf, giveUpMutations, withFailure } from "./attempts.ts";
+import { Delivery, type WaitingMessage } from "./delivery.ts";
 import { type Claim, type ClaimLease, type HeldClaim, lostMessage } from "./held_claim.ts";
 import { HeldClaims } from "./held_claims.ts";
-import { copy, exists, leaseValue, messageOf, remove, set, type Stored } from "./layout.ts";
+import { copy, exists, leaseValue, messageOf, type QueueEntry, remove, set } from "./layout.ts";
 import { type Change, type ChangeOutcome, Outbox } from "./outbox.ts";
 import { type QueueWriter, SIGNAL } from "./queue_writer.ts";
 
@@ -97,7 +97,7 @@ export class Deliveries {
   }
 
   /** Passes a message to the handler without claiming it, and deletes it if the handler succeeds. */
-  beginUnclaimed({ entry, message }: Waiting, onSuccess: () => void): void {
+  beginUnclaimed({ entry, message }: WaitingMessage, onSuccess: () => void): void {
     const onResult = ({ kind }: Result) => {
       if (kind !== "handled") return;
       onSuccess();
@@ -110,9 +110,9 @@ export class Deliveries {
    * Abandons a claim that may have been written, but whose messages were never delivered. It marks
    * the lease so that its expiry uses up no attempt.
    */
-  disown(lease: ClaimLease): void {
+  abandonClaim(lease: ClaimLease): void {
     // A failure is ignored, since a reaper ends the claim in any case.
-    this.#excused(lease).then((change) => this.#outbox.send(change)).catch(() => {});
+    this.#excuseLeaseChange(lease).then((change) => this.#outbox.send(change)).catch(() => {});
   }
 
   /**
@@ -126,21 +126,21 @@ export class Deliveries {
 
   #onClose(): void {
     for (const { lease, deliveries } of this.#claims.all()) {
-      if (deliveries.size > 0) void this.#write(() => this.#excused(lease));
+      if (deliveries.size > 0) void this.#write(() => this.#excuseLeaseChange(lease));
     }
     const reason = new DOMException("The listener is closed", "AbortError");
     for (const delivery of this.#running) delivery.lose(reason);
   }
 
   /** Returns the change that marks a lease so that its expiry uses up no attempt of its messages. */
-  async #excused({ key }: ClaimLease): Promise<Change> {
+  async #excuseLeaseChange({ key }: ClaimLease): Promise<Change> {
     const value = await leaseValue({ leaseMs: this.#context.leaseMs, usesAttempt: false });
     return { check: exists(key), mutations: [set(key, value)] };
   }
 
   async #deliver(
     delivery: Delivery,
-    { message, claimed, onResult }: Pick<Waiting, "message"> & {
+    { message, claimed, onResult }: Pick<WaitingMessage, "message"> & {
       readonly claimed?: { readonly held: HeldClaim; readonly key: string };
       readonly onResult: (result: Result) => void;
     },
@@ -198,7 +198,7 @@ export class Deliveries {
    * Returns the mutations that follow from a delivery's result: none after a success, and otherwise
    * those that requeue the message or store it as failed.
    */
-  async #mutationsAfter(entry: Stored, result: Result): Promise<readonly Mutation[]> {
+  async #mutationsAfter(entry: QueueEntry, result: Result): Promise<readonly Mutation[]> {
     const { writer } = this.#context;
     if (result.kind !== "failed") {
       return result.kind === "handled" ? [] : [copy(entry, entry.key), SIGNAL];
@@ -207,7 +207,9 @@ export class Deliveries {
     const message = messageOf(entry);
     const failed = withFailure(message);
     const delayMs = backoffMsOf(message);
-    if (delayMs === undefined) return await givenUp(writer, { ...failed, error: result.error });
+    if (delayMs === undefined) {
+      return await giveUpMutations(writer, { ...failed, error: result.error });
+    }
     return [writer.waiting(await encodeValue(failed), delayMs), SIGNAL];
   }
 }

@@ -1,12 +1,12 @@
 // One call of a handler, and the signal that tells it of a lost claim.
 
 import type { KvDelivery } from "../deno_kv.ts";
-import type { Message, Stored } from "./layout.ts";
+import type { Message, QueueEntry } from "./layout.ts";
 
 /** A waiting message that a consumer has read from the queue. */
-export interface Waiting {
+export interface WaitingMessage {
   /** The message's entry under `ready` or `delayed`, as it was read. */
-  readonly entry: Stored;
+  readonly entry: QueueEntry;
   readonly message: Message;
 }
 

@@ -3,10 +3,10 @@
 
 import { ClaimLostError, type Timers } from "@raftkv/client";
 import type { KvValue } from "@raftkv/core/kv-connect";
-import type { Delivery, Waiting } from "./delivery.ts";
-import { set, type Stored } from "./layout.ts";
+import type { Delivery, WaitingMessage } from "./delivery.ts";
+import { type QueueEntry, set } from "./layout.ts";
 import type { Outbox } from "./outbox.ts";
-import { BEATS_PER_LEASE } from "./reaper.ts";
+import { RENEWALS_PER_LEASE } from "./reaper.ts";
 
 /** The lease key of a claim, which its consumer rewrites periodically to show that it is alive. */
 export interface ClaimLease {
@@ -23,14 +23,14 @@ export interface Claim {
   /** The time at which the last write of the lease was sent. */
   readonly sentMs: number;
   /** The claimed messages, each with its new key under `running`. */
-  readonly messages: readonly (Waiting & { readonly key: string })[];
+  readonly messages: readonly (WaitingMessage & { readonly key: string })[];
 }
 
 export interface HeldClaimContext {
   readonly timers: Timers;
   readonly outbox: Outbox;
   /** Returns the reason why requests are being retried. */
-  readonly obstacle: () => Error | undefined;
+  readonly waitReason: () => Error | undefined;
   readonly leaseMs: number;
 }
 
@@ -55,7 +55,7 @@ export class HeldClaim {
   #safeUntilMs = 0;
   #cancelExpiry = () => {};
   /** The number of renewal intervals that have passed since the last successful renewal was sent. */
-  #beats: number;
+  #unconfirmedIntervals: number;
   #isRenewing = false;
   /** The error of the last renewal, if it failed. */
   #failure: unknown;
@@ -66,7 +66,9 @@ export class HeldClaim {
     this.lease = lease;
     this.#context = context;
     this.#versionstamp = versionstamp;
-    this.#beats = Math.floor((timers.nowMs() - sentMs) / leaseMs * BEATS_PER_LEASE);
+    this.#unconfirmedIntervals = Math.floor(
+      (timers.nowMs() - sentMs) / leaseMs * RENEWALS_PER_LEASE,
+    );
     this.#extend(sentMs);
   }
 
@@ -75,13 +77,13 @@ export class HeldClaim {
    * length no renewal was confirmed.
    */
   get isCutOff(): boolean {
-    return this.#beats >= BEATS_PER_LEASE - 1;
+    return this.#unconfirmedIntervals >= RENEWALS_PER_LEASE - 1;
   }
 
   /** Renews the lease, unless a renewal is under way. */
-  async beat(): Promise<void> {
+  async renew(): Promise<void> {
     const { timers, outbox } = this.#context;
-    const beats = ++this.#beats;
+    const intervals = ++this.#unconfirmedIntervals;
     const sentMs = timers.nowMs();
     if (this.#isRenewing) return;
     this.#isRenewing = true;
@@ -89,7 +91,7 @@ export class HeldClaim {
       await outbox.send({ mutations: [set(this.lease.key, this.lease.value)] });
       this.expireIfOverdue();
       this.#failure = undefined;
-      this.#beats -= beats;
+      this.#unconfirmedIntervals -= intervals;
       this.#extend(sentMs);
     } catch (error) {
       // The next renewal interval tries again.
@@ -110,7 +112,7 @@ export class HeldClaim {
    * Compares the claim with the store's `running` entries. Aborts the signal of each handler whose
    * message was deleted or overwritten.
    */
-  compare(running: readonly Stored[]): void {
+  compare(running: readonly QueueEntry[]): void {
     const versionstamps = new Map(running.map(({ key, versionstamp }) => [key, versionstamp]));
     for (const [key, delivery] of this.deliveries) {
       const versionstamp = versionstamps.get(key);
@@ -135,7 +137,7 @@ export class HeldClaim {
   }
 
   #expire(): void {
-    const cause = this.#context.obstacle() ?? this.#failure;
+    const cause = this.#context.waitReason() ?? this.#failure;
     const loss = this.isCutOff ? lostMessage("unreachable", cause) : lostMessage("paused");
     for (const delivery of this.deliveries.values()) delivery.lose(loss);
   }

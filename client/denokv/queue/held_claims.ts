@@ -4,9 +4,9 @@ import type { Connection } from "../connection.ts";
 import { MAX } from "../refusal.ts";
 import { Alarm } from "./alarm.ts";
 import { type Claim, HeldClaim } from "./held_claim.ts";
-import { rangeIn, storedIn } from "./layout.ts";
+import { queueEntriesIn, rangeIn } from "./layout.ts";
 import type { Outbox } from "./outbox.ts";
-import { BEATS_PER_LEASE } from "./reaper.ts";
+import { RENEWALS_PER_LEASE } from "./reaper.ts";
 
 export interface HeldClaimsContext {
   readonly connection: Connection;
@@ -44,8 +44,8 @@ export class HeldClaims {
 
   /** Starts to hold a claim. */
   add(claim: Claim): HeldClaim {
-    const { connection: { timers, obstacle }, outbox, leaseMs } = this.#context;
-    const held = new HeldClaim(claim, { timers, obstacle, outbox, leaseMs });
+    const { connection: { timers, waitReason }, outbox, leaseMs } = this.#context;
+    const held = new HeldClaim(claim, { timers, waitReason, outbox, leaseMs });
     this.#claims.set(claim.lease.key, held);
     for (const wakeup of this.#wakeups) wakeup.ring();
     return held;
@@ -59,8 +59,8 @@ export class HeldClaims {
 
   /** Starts the loops that renew and check the claims until the consumer is closed. */
   keep(): void {
-    const beatMs = this.#context.leaseMs / BEATS_PER_LEASE;
-    void this.#repeat(beatMs, () => this.#claims.forEach((held) => void held.beat()));
+    const beatMs = this.#context.leaseMs / RENEWALS_PER_LEASE;
+    void this.#repeat(beatMs, () => this.#claims.forEach((held) => void held.renew()));
     let earlier = new Set<HeldClaim>();
     void this.#repeat(Math.min(beatMs, CHECK_MS_MAX), () => {
       // Only check claims that existed at the previous check, so that a short claim costs no read.
@@ -96,7 +96,7 @@ export class HeldClaims {
       // result has its own check.
       const found = await this.#context.connection.read(ranges).catch(() => null);
       if (found === null) return;
-      some.forEach((held, index) => held.compare(storedIn(found[index])));
+      some.forEach((held, index) => held.compare(queueEntriesIn(found[index])));
     }
   }
 }

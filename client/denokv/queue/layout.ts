@@ -47,7 +47,7 @@ export interface Message {
 }
 
 /** An encoded queue entry that was read from the store, with all fields present. */
-export type Stored = Required<Pick<KvEntry, "key" | "value" | "encoding" | "versionstamp">>;
+export type QueueEntry = Required<Pick<KvEntry, "key" | "value" | "encoding" | "versionstamp">>;
 
 /** The key that every enqueue writes. Consumers watch it to learn of new messages. */
 export const SIGNAL_KEY: string = encodeKey([QUEUE, SIGNAL_PART]);
@@ -82,12 +82,14 @@ export function delayedAt(dateMs: number): { readonly due: Bounds; readonly late
 }
 
 /** Returns the time in the key of a waiting or failed message. */
-export function timeMsOf({ key }: Stored): number {
+export function timeMsOf({ key }: QueueEntry): number {
   return Date.parse(String(decodeKey(key)[2]));
 }
 
 /** Returns the entries of a range's response, with defaults for the fields that protobuf omits. */
-export function storedIn(range: { readonly values?: readonly KvEntry[] } = {}): readonly Stored[] {
+export function queueEntriesIn(
+  range: { readonly values?: readonly KvEntry[] } = {},
+): readonly QueueEntry[] {
   const defaults = { key: "", value: new Uint8Array(), encoding: 0, versionstamp: "" };
   return (range.values ?? []).map((entry) => ({ ...defaults, ...entry }));
 }
@@ -96,7 +98,7 @@ export function storedIn(range: { readonly values?: readonly KvEntry[] } = {}): 
  * Decodes the message in an entry. If this runtime cannot decode it, returns a message with the raw
  * bytes as its value, an `error`, and no retries.
  */
-export function messageOf({ value, encoding }: Stored): Message {
+export function messageOf({ value, encoding }: QueueEntry): Message {
   try {
     const message = decodeValue(value, encoding);
     if ("value" in Object(message)) return message as Message;
@@ -131,7 +133,7 @@ export async function leaseValue({ leaseMs, usesAttempt }: LeaseTerms): Promise<
 }
 
 /** Decodes the value of a lease key. */
-export function leaseTermsOf({ value, encoding }: Stored): LeaseTerms {
+export function leaseTermsOf({ value, encoding }: QueueEntry): LeaseTerms {
   const length = decodeValue(value, encoding);
   return { leaseMs: Number(length), usesAttempt: typeof length === "string" };
 }
@@ -147,7 +149,7 @@ export function set(key: string, value: KvValue): Mutation {
 }
 
 /** Returns the mutation that copies the value of an entry to a key. */
-export function copy({ value: data, encoding }: Stored, key: string): Mutation {
+export function copy({ value: data, encoding }: QueueEntry, key: string): Mutation {
   return set(key, { data, encoding });
 }
 

@@ -10,7 +10,7 @@ import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import { MAX } from "../refusal.ts";
-import { Alarm, isPassing, RETRY_MS } from "./alarm.ts";
+import { Alarm, isTransient, RETRY_MS } from "./alarm.ts";
 
 /** Mutations that are applied together. Applying them twice must do no harm. */
 export interface Change {
@@ -87,7 +87,7 @@ export class Outbox {
         }
         batch = batch.filter((change) => !ended.includes(change));
       } catch (error) {
-        if (!isPassing(error)) return await this.#isolate(batch, error);
+        if (!isTransient(error)) return await this.#isolate(batch, error);
         if (error instanceof KvError && error.outcome === "unknown") ifCheckFails = "unknown";
         if (this.#closing.aborted) {
           return [...batch, ...this.#waiting.splice(0)].forEach(({ reject }) => reject(error));

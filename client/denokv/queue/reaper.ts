@@ -11,16 +11,16 @@ import type { Connection } from "../connection.ts";
 import { decodeKey } from "../key_codec.ts";
 import { MAX } from "../refusal.ts";
 import { encodeValue } from "../value_codec.ts";
-import { Alarm, isFull, isPassing } from "./alarm.ts";
-import { backoffMsOf, givenUp, withFailure } from "./attempts.ts";
+import { Alarm, isQuotaExceeded, isTransient } from "./alarm.ts";
+import { backoffMsOf, giveUpMutations, withFailure } from "./attempts.ts";
 import {
   leaseTermsOf,
   type Message,
   messageOf,
+  queueEntriesIn,
+  type QueueEntry,
   rangeIn,
   remove,
-  type Stored,
-  storedIn,
 } from "./layout.ts";
 import { type QueueWriter, SIGNAL } from "./queue_writer.ts";
 
@@ -38,7 +38,7 @@ export interface ReaperContext {
 /**
  * How many times a consumer renews a lease, and a reaper checks the leases, within one lease length.
  */
-export const BEATS_PER_LEASE = 4;
+export const RENEWALS_PER_LEASE = 4;
 const LOSS_DELAY_MS_MAX = 3_600_000;
 const LOSS_ERROR = "Lost the claim of a message: Its listener has died, hangs or is cut off";
 
@@ -50,7 +50,7 @@ export class Reaper {
   readonly #wanted: Alarm;
   #isWanted = false;
   /** How long each lease has been seen without a renewal, by its key and versionstamp. */
-  #silences = new Map<string, number>();
+  #unrenewedMs = new Map<string, number>();
 
   constructor(context: ReaperContext) {
     this.#context = context;
@@ -67,7 +67,7 @@ export class Reaper {
   async run(): Promise<void> {
     const { connection, leaseMs, stopped } = this.#context;
     const pause = new Alarm(connection.timers, stopped);
-    const pauseMs = leaseMs / BEATS_PER_LEASE;
+    const pauseMs = leaseMs / RENEWALS_PER_LEASE;
     for (;;) {
       if (!this.#isWanted) await this.#wanted.wait();
       await pause.wait(pauseMs);
@@ -76,8 +76,8 @@ export class Reaper {
       try {
         await this.#sweep(pauseMs);
       } catch (error) {
-        if (!isPassing(error) && !isFull(error)) throw error;
-        this.#silences.clear();
+        if (!isTransient(error) && !isQuotaExceeded(error)) throw error;
+        this.#unrenewedMs.clear();
         this.#isWanted = true;
       }
     }
@@ -85,32 +85,34 @@ export class Reaper {
 
   async #sweep(pauseMs: number): Promise<void> {
     const { connection, isOwn } = this.#context;
-    const silences = new Map<string, number>();
+    const unrenewedMs = new Map<string, number>();
     let range = rangeIn("leases");
     for (let isLast = false; !isLast;) {
-      const leases = storedIn((await connection.read([{ ...range, limit: MAX.entries }]))[0]);
+      const leases = queueEntriesIn((await connection.read([{ ...range, limit: MAX.entries }]))[0]);
       for (const lease of leases) {
         this.#isWanted = true;
         range = { ...range, start: `${lease.key}\0` };
         if (isOwn(lease.key)) continue;
         const version = lease.key + lease.versionstamp;
-        const silentMs = (this.#silences.get(version) ?? -pauseMs) + pauseMs;
-        silences.set(version, silentMs);
+        const silentMs = (this.#unrenewedMs.get(version) ?? -pauseMs) + pauseMs;
+        unrenewedMs.set(version, silentMs);
         if (silentMs >= leaseTermsOf(lease).leaseMs) await this.#reap(lease);
       }
       isLast = leases.length < MAX.entries;
     }
-    this.#silences = silences;
+    this.#unrenewedMs = unrenewedMs;
   }
 
   /**
    * Ends an expired lease, and requeues or fails its messages. Does nothing if its consumer or
    * another reaper has written meanwhile.
    */
-  async #reap(lease: Stored): Promise<void> {
+  async #reap(lease: QueueEntry): Promise<void> {
     const { connection } = this.#context;
     const range = rangeIn("running", String(decodeKey(lease.key)[2]));
-    const running = storedIn((await connection.read([{ ...range, limit: MAX.checks - 1 }]))[0]);
+    const running = queueEntriesIn(
+      (await connection.read([{ ...range, limit: MAX.checks - 1 }]))[0],
+    );
     const ended = [lease, ...running];
     const messages = running.map(messageOf);
     const { usesAttempt } = leaseTermsOf(lease);
@@ -119,12 +121,14 @@ export class Reaper {
     if (usesAttempt && first !== undefined && !isShared && backoffMsOf(first) === undefined) {
       return await this.#giveUp(ended, first);
     }
-    const returned = messages.map((message) => this.#returned(message, { usesAttempt, isShared }));
+    const returned = messages.map((message) =>
+      this.#requeueMutation(message, { usesAttempt, isShared })
+    );
     await this.#replace(ended, [...await Promise.all(returned), SIGNAL]);
   }
 
   /** Deletes entries and applies mutations, if no entry has changed. Returns whether it did. */
-  async #replace(entries: readonly Stored[], mutations: readonly Mutation[]): Promise<boolean> {
+  async #replace(entries: readonly QueueEntry[], mutations: readonly Mutation[]): Promise<boolean> {
     const { status } = await this.#context.connection.write({
       checks: entries.map(({ key, versionstamp }) => ({ key, versionstamp })),
       mutations: [...entries.map(({ key }) => remove(key)), ...mutations],
@@ -132,7 +136,7 @@ export class Reaper {
     return status === STATUS.success;
   }
 
-  async #giveUp(ended: readonly Stored[], message: Message): Promise<void> {
+  async #giveUp(ended: readonly QueueEntry[], message: Message): Promise<void> {
     const { writer, onError } = this.#context;
     const failed = {
       error: LOSS_ERROR,
@@ -140,12 +144,12 @@ export class Reaper {
       losses: (message.losses ?? 0) + 1,
     };
     try {
-      await this.#replace(ended, await givenUp(writer, failed));
+      await this.#replace(ended, await giveUpMutations(writer, failed));
     } catch (error) {
       if (!(error instanceof KvError && error.code === "permission_denied")) throw error;
       // Fail the message without its `keysIfUndelivered`. A key that the listeners may not write
       // would otherwise stop them one after another.
-      const withoutKeys = await givenUp(writer, { ...failed, keysIfUndelivered: [] });
+      const withoutKeys = await giveUpMutations(writer, { ...failed, keysIfUndelivered: [] });
       if (await this.#replace(ended, withoutKeys)) onError(error);
     }
   }
@@ -156,7 +160,7 @@ export class Reaper {
    * have run. So none of them uses up its last attempt, and growing random delays separate them
    * into different claims.
    */
-  async #returned(
+  async #requeueMutation(
     message: Message,
     { usesAttempt, isShared }: { readonly usesAttempt: boolean; readonly isShared: boolean },
   ): Promise<Mutation> {

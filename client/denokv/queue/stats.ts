@@ -4,7 +4,7 @@ import type { KvEntry } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import type { KvFailedMessage, KvQueueStats } from "../deno_kv.ts";
 import { keyEntryOf } from "../entry.ts";
-import { delayedAt, messageOf, rangeIn, storedIn, timeMsOf } from "./layout.ts";
+import { delayedAt, messageOf, queueEntriesIn, rangeIn, timeMsOf } from "./layout.ts";
 
 /** Counts the messages at one revision. */
 export async function statsOf(connection: Connection): Promise<KvQueueStats> {
@@ -17,14 +17,14 @@ export async function statsOf(connection: Connection): Promise<KvQueueStats> {
   ]);
   const [ready = 0, overdue = 0, delayed = 0, running = 0, failed = 0] = ranges
     .map(({ count }) => count);
-  const times = ranges.slice(counted.length).flatMap(storedIn).map(timeMsOf);
+  const times = ranges.slice(counted.length).flatMap(queueEntriesIn).map(timeMsOf);
   const readySince = times.length === 0 ? null : new Date(Math.min(...times));
   return { ready: ready + overdue, delayed, running, failed, readySince };
 }
 
 /** Decodes an entry of the failed messages. */
 export function failedMessageOf(entry: KvEntry): KvFailedMessage<unknown> {
-  const stored = storedIn({ values: [entry] })[0]!;
+  const stored = queueEntriesIn({ values: [entry] })[0]!;
   const { value, attempts = 0, error = "" } = messageOf(stored);
   return { ...keyEntryOf(entry), value, attempts, error, failedAt: new Date(timeMsOf(stored)) };
 }

@@ -196,7 +196,7 @@ Deno.test(
 async function behindDns() {
   const network = new FakeNetwork(1);
   const dns = { isSilent: false };
-  const lookups = { obstacleOf: () => dns.isSilent ? "DNS is silent" : null, suspect() {} };
+  const lookups = { waitReasonOf: () => dns.isSilent ? "DNS is silent" : null, onRedial() {} };
   const options = { timeoutMs: 10_000, lookups };
   const kv = network.connect("HTTP", options);
   await network.time.run(kv.put("a", 1));

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { assert, assertEquals, assertLess, assertMatch } from "@std/assert";
 import type { ConnectOptions } from "@raftkv/client";
-import { IDLE_MS, KEEP_MS } from "../../../client/connection/limits.ts";
+import { IDLE_MS, IDLE_SOCKET_MS_MAX } from "../../../client/connection/limits.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { Program } from "../../support/harness/program.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -203,7 +203,7 @@ Deno.test(
         readonly number = sockets.push(this);
       },
       setTimeout(ring: () => void, delayMs: number) {
-        if (delayMs === KEEP_MS - IDLE_MS) kept.resolve(ring);
+        if (delayMs === IDLE_SOCKET_MS_MAX - IDLE_MS) kept.resolve(ring);
         return delayMs <= IDLE_MS ? setTimeout(ring, delayMs) : { unref() {} };
       },
     };
@@ -362,12 +362,12 @@ Deno.test(
   async () => {
     const idle = import.meta.resolve("../../../client/runtime/idle_sockets.ts");
     const printed = await evaluate(`
-    import { keeper } from "${idle}";
+    import { idleSocketCloser } from "${idle}";
     const closed = [];
     const rest = (keep, name) =>
       keep({ addEventListener() {}, close: () => closed.push(name) }, "ws://n1").setReferenced(false);
-    const lasting = keeper();
-    for (let count = 0; count < 100; count++) rest(keeper(), "once");
+    const lasting = idleSocketCloser();
+    for (let count = 0; count < 100; count++) rest(idleSocketCloser(), "once");
     for (const name of ["first", "second"]) rest(lasting, name);
     // Timers of the same delay ring in their order.
     await new Promise((resolve) => setTimeout(resolve, ${IDLE_MS}));

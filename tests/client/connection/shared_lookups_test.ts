@@ -14,7 +14,10 @@ async function afterFirstLookup() {
     );
   const first = Promise.all([lookUp(), lookUp()]);
   await time.pass(5_000);
-  assertEquals(lookups.obstacleOf("https://n1.test"), "DNS has not answered the lookup of n1.test");
+  assertEquals(
+    lookups.waitReasonOf("https://n1.test"),
+    "DNS has not answered the lookup of n1.test",
+  );
   assertEquals(answers.length, 1);
   answers.pop()!(null, "old");
   assertEquals(await first, ["old", "old"]);
@@ -25,7 +28,7 @@ Deno.test("a slow DNS lookup falls back to the last known address, and its resul
   const { time, answers, lookups, lookUp } = await afterFirstLookup();
   for (let count = 0; count < 3; count++) assertEquals(await time.run(lookUp()), "old");
   assertEquals([time.nowMs(), answers.length], [6_000, 1]);
-  assertEquals(lookups.obstacleOf("https://n1.test"), null);
+  assertEquals(lookups.waitReasonOf("https://n1.test"), null);
   answers.pop()!(null, "new");
   assertEquals(await time.run(lookUp()), "new");
 });
@@ -50,7 +53,7 @@ Deno.test("a failed first DNS lookup fails all its waiters, and the next connect
   const failure = Object.assign(new Error("EAI_AGAIN"), { code: "EAI_AGAIN" });
   answers.pop()!(failure);
   assertEquals(errors, [failure, failure]);
-  assertEquals(lookups.obstacleOf("https://n1.test"), null);
+  assertEquals(lookups.waitReasonOf("https://n1.test"), null);
   lookUp();
   assertEquals(answers.length, 1);
 });

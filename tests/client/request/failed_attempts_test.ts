@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { FailedAttempts } from "../../../client/request/failed_attempts.ts";
-import { type AttemptFailure, silence } from "../../../client/connection/attempt.ts";
+import { type AttemptFailure, silenceFailure } from "../../../client/connection/attempt.ts";
 
 function described(...attempts: (readonly [string, AttemptFailure])[]): string {
   const failures = new FailedAttempts();
@@ -19,7 +19,7 @@ const NO_LEADER: AttemptFailure = {
 };
 
 Deno.test("a timeout message names the most informative failure, not a last attempt that was cut short", () => {
-  const [long, brief] = [silence(1_500), silence(1)];
+  const [long, brief] = [silenceFailure(1_500), silenceFailure(1)];
   assertEquals(described(["a", long], ["b", long], ["c", brief]), "with no response from a, b");
   assertEquals(described(["a", brief]), "with no response from a");
   assertEquals(described(["a", BROKEN], ["b", brief]), "the last at a: The connection broke");

@@ -5,7 +5,7 @@ import { claim } from "../../../client/lease/mutex.ts";
 import { EndpointPicker } from "../../../client/nodes/endpoint_picker.ts";
 import { systemTimers } from "../../../client/time/timers.ts";
 import { follow } from "../../../client/watch/watcher.ts";
-import { Places } from "../../../client/lease/places.ts";
+import { QueuePlaces } from "../../../client/lease/places.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const failed = (code: "timeout" | "compacted" | "invalid_key") =>
@@ -113,7 +113,11 @@ Deno.test("a lock attempt that times out rejects promptly, even if revoking its 
   const store: Partial<ClaimStore> = {
     timers: time,
     random: () => 0,
-    places: new Places({ timers: time, doubtMs: () => -Infinity, revoke: () => Promise.resolve() }),
+    places: new QueuePlaces({
+      timers: time,
+      lastUnknownMs: () => -Infinity,
+      revoke: () => Promise.resolve(),
+    }),
     putFirst: () => Promise.resolve(null),
     grant: () => Promise.resolve({ id: "1", ttl: 3_000, sentMs: 0 }),
     leaseContext: () => ({

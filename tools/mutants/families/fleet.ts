@@ -84,7 +84,7 @@ export const FLEET: readonly Mutant[] = [
     row: "own 458",
     bug: "a registration trusts the id of its lease in a restored store",
     file: REGISTRATION,
-    anchor: "throw unprovenError();",
+    anchor: "throw replacedStoreError();",
     replacement: ";",
     killer: {
       harness: "test",

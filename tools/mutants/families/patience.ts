@@ -14,7 +14,8 @@ export const PATIENCE: readonly Mutant[] = [
     bug: "a client ends an attempt when it is overdue",
     file: "client/request/attempts.ts",
     anchor: "    attempt.isOverdue = true;\n",
-    replacement: "    attempt.isOverdue = true;\n    attempt.ending.abort(ENDINGS.replaced);\n",
+    replacement:
+      "    attempt.isOverdue = true;\n    attempt.ending.abort(ABORT_REASONS.replaced);\n",
     killer: livenessSeeds(["I87"], { only: ["slow-disks", "equal-disks", "slow-links"] }),
   },
   {
@@ -77,7 +78,7 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 406",
     bug: "the attempt that loses takes its connection along",
     file: "client/connection/http.ts",
-    anchor: "signal.reason === ENDINGS.needless",
+    anchor: "signal.reason === ABORT_REASONS.needless",
     replacement: "false",
     killer: {
       harness: "test",
@@ -89,7 +90,7 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 407",
     bug: "a dial keeps an idle process alive",
     file: "client/connection/limits.ts",
-    anchor: " || idleMs >= PATIENCE_MS",
+    anchor: " || idleMs >= PROBE_TIMEOUT_MS",
     replacement: "",
     killer: {
       harness: "test",
@@ -113,7 +114,7 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 409",
     bug: "lookups pile up while DNS is silent",
     file: "client/connection/http_channel.ts",
-    anchor: "!mayBeConnected && lookups.obstacleOf(this.#endpoint) !== null",
+    anchor: "!mayBeConnected && lookups.waitReasonOf(this.#endpoint) !== null",
     replacement: "!mayBeConnected && !lookups",
     killer: {
       harness: "test",
@@ -149,8 +150,8 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 459",
     bug: "a client stays with a node that is cut off behind a proxy",
     file: "client/connection/subchannel.ts",
-    anchor: "this.#ageOf(this.#ledMs) >= SLOW_MS",
-    replacement: "this.#ageOf(this.#ledMs) > Infinity",
+    anchor: "this.#ageOf(this.#hadLeaderMs) >= SLOW_MS",
+    replacement: "this.#ageOf(this.#hadLeaderMs) > Infinity",
     killer: {
       harness: "test",
       file: SOCKETS,
@@ -209,7 +210,7 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 464",
     bug: "the quickest ping decides the store of a client",
     file: "client/nodes/discovery.ts",
-    anchor: "    this.#held = [];\n",
+    anchor: "    this.#heldPings = [];\n",
     replacement: "",
     killer: {
       harness: "test",

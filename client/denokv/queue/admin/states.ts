@@ -26,7 +26,7 @@ export interface QueueState {
 
 const DATABASES = "deno/";
 /** The number of databases whose queues are read concurrently. */
-const WIDTH = 4;
+const CONCURRENCY = 4;
 
 /**
  * Returns the queues that have ever had a message, in the order of their databases.
@@ -40,8 +40,8 @@ export async function listQueues(
   const found = await Promise.all(readable.map((prefix) => databasesWithin(store, prefix)));
   const databases = [...new Set(found.flat())].sort();
   const states: (QueueState | null)[] = [];
-  for (let at = 0; at < databases.length; at += WIDTH) {
-    const some = databases.slice(at, at + WIDTH);
+  for (let at = 0; at < databases.length; at += CONCURRENCY) {
+    const some = databases.slice(at, at + CONCURRENCY);
     states.push(...await Promise.all(some.map((each) => queueState(store, each, { dateMs }))));
   }
   return states.filter((state) => state !== null);

@@ -1,21 +1,21 @@
 // Probes: the background requests for health, members and quorum that a client sends on its own behalf.
 
 import type { Attempt, AttemptResult, SendRequest } from "../connection/attempt.ts";
-import { PATIENCE_MS } from "../connection/limits.ts";
+import { PROBE_TIMEOUT_MS } from "../connection/limits.ts";
 import { RequestScope, TIMED_OUT } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 
-const QUESTIONS = {
+const PROBES = {
   health: { operation: { op: "health", fields: {} } },
   ping: { operation: { op: "health", fields: {} }, mayPing: true },
   status: { operation: { op: "status", fields: {} } },
   members: { operation: { op: "members", fields: { consistency: "stale" } } },
   quorum: { operation: { op: "members", fields: {} } },
-} as const satisfies Record<string, Question>;
+} as const satisfies Record<string, Probe>;
 
-type Question = Pick<Attempt, "operation" | "mayPing">;
+type Probe = Pick<Attempt, "operation" | "mayPing">;
 
-export interface QuestionsContext {
+export interface ProbesContext {
   readonly send: SendRequest;
   readonly timers: Timers;
   /** Aborted when the client is closed. */
@@ -25,36 +25,36 @@ export interface QuestionsContext {
 }
 
 /** Sends the client's background probes, with at most one of each kind in flight per endpoint. */
-export class Questions {
-  readonly #context: QuestionsContext;
+export class Probes {
+  readonly #context: ProbesContext;
   readonly #underWay = new Map<string, Promise<AttemptResult | null>>();
 
-  constructor(context: QuestionsContext) {
+  constructor(context: ProbesContext) {
     this.#context = context;
   }
 
   /**
    * Sends a probe, or joins the same one if it is in flight. Resolves to null if the client is closed.
    */
-  ask(endpoint: string, question: keyof typeof QUESTIONS): Promise<AttemptResult | null> {
-    const asking = this.underWay(endpoint, question) ??
-      this.#send(endpoint, QUESTIONS[question]).then((result) => {
-        this.#underWay.delete(`${question} ${endpoint}`);
-        if (result !== null && QUESTIONS[question].operation.op === "health") {
+  ask(endpoint: string, probe: keyof typeof PROBES): Promise<AttemptResult | null> {
+    const asking = this.underWay(endpoint, probe) ??
+      this.#send(endpoint, PROBES[probe]).then((result) => {
+        this.#underWay.delete(`${probe} ${endpoint}`);
+        if (result !== null && PROBES[probe].operation.op === "health") {
           this.#context.onHealth(endpoint, result);
         }
         return result;
       });
-    this.#underWay.set(`${question} ${endpoint}`, asking);
+    this.#underWay.set(`${probe} ${endpoint}`, asking);
     return asking;
   }
 
   /** Returns the pending result of a probe that is in flight; undefined if there is none. */
   underWay(
     endpoint: string,
-    question: keyof typeof QUESTIONS,
+    probe: keyof typeof PROBES,
   ): Promise<AttemptResult | null> | undefined {
-    return this.#underWay.get(`${question} ${endpoint}`);
+    return this.#underWay.get(`${probe} ${endpoint}`);
   }
 
   /** Resolves when the probes that are now in flight have ended. */
@@ -62,15 +62,15 @@ export class Questions {
     await Promise.all(this.#underWay.values());
   }
 
-  async #send(endpoint: string, question: Question): Promise<AttemptResult | null> {
+  async #send(endpoint: string, probe: Probe): Promise<AttemptResult | null> {
     const { send, timers, closed } = this.#context;
     if (closed.aborted) return null;
-    const scope = new RequestScope(timers, PATIENCE_MS, [closed]);
+    const scope = new RequestScope(timers, PROBE_TIMEOUT_MS, [closed]);
     try {
       const remainingMs = () => scope.remainingMs;
-      const attempt = { ...question, request: "read", remainingMs, isBackground: true } as const;
+      const attempt = { ...probe, request: "read", remainingMs, isBackground: true } as const;
       const result = await scope.limit(
-        PATIENCE_MS,
+        PROBE_TIMEOUT_MS,
         (signal) => send(endpoint, { ...attempt, signal }),
       );
       return result === TIMED_OUT ? null : result;
