@@ -25,7 +25,7 @@ import {
   refuse,
   ttlSeconds,
 } from "./fields.ts";
-import { RANGE as PREFIX_OR_BOUNDS } from "./keys.ts";
+import { RANGE_FIELDS as PREFIX_OR_BOUNDS } from "./keys.ts";
 import type { Parsed } from "./operation.ts";
 
 const MUST_BE_OBJECT = errorMessage("must be an object");
