@@ -26,12 +26,12 @@ export const APPEND_REQUEST: Layout<AppendRequest> = {
     let last = previous;
     for (let left = reader.count(ENTRY_BYTES_MIN); left > 0; left--) {
       const entry = readEntry(reader);
-      if (entry.index !== last.index + 1) reader.fail("Entries leave a gap");
+      if (entry.index !== last.index + 1) reader.fail("Entry indexes are not consecutive");
       if (entry.term < last.term) reader.fail("Entry terms decrease");
       entries.push(entry);
       last = entry;
     }
-    if (last.term > term) reader.fail("Entry is newer than its leader");
+    if (last.term > term) reader.fail("Entry has a higher term than the leader");
     return { type: "append_request", term, previous, entries, leaderCommit: readLogIndex(reader) };
   },
 };

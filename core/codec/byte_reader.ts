@@ -65,7 +65,7 @@ export class ByteReader {
   u64(): number {
     const low = this.u32();
     const high = this.u32();
-    if (high >= TWO_21) this.fail("Integer passes 2^53 - 1");
+    if (high >= TWO_21) this.fail("Integer above 2^53 - 1");
     return high * TWO_32 + low;
   }
 
@@ -86,12 +86,12 @@ export class ByteReader {
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
         if (byte === 0) this.fail("Integer is not in its shortest form");
-        if (value > Number.MAX_SAFE_INTEGER) this.fail("Integer passes 2^53 - 1");
+        if (value > Number.MAX_SAFE_INTEGER) this.fail("Integer above 2^53 - 1");
         return value;
       }
       scale *= 128;
     }
-    return this.fail("Integer passes 2^53 - 1");
+    return this.fail("Integer above 2^53 - 1");
   }
 
   /** Reads a varint that counts items of at least `itemBytesMin` bytes, for which there is room. */
@@ -126,7 +126,7 @@ export class ByteReader {
   /** Reads a varint length of at most `sizeBytesMax` and a binary string. */
   byteString(sizeBytesMax: number): string {
     const size = this.varint();
-    if (size > sizeBytesMax) this.fail(`Length passes ${sizeBytesMax}`);
+    if (size > sizeBytesMax) this.fail(`Length above ${sizeBytesMax}`);
     const at = this.#take(size);
     return toBinaryString(this.#bytes, at, at + size);
   }

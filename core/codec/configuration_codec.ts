@@ -104,9 +104,11 @@ function checkRoles(roles: number, reader: ByteReader): void {
   if (roles >= 2 * MET || (!holds(VOTER) && !holds(OUTGOING) && !holds(LEARNER))) {
     reader.fail("Member has no known role");
   }
-  if (holds(VOTER) && holds(LEARNER)) reader.fail("Learner has a vote");
-  if (holds(CANDIDATE) && !holds(LEARNER)) reader.fail("Candidate is not a learner");
-  if (holds(REPLACES) && !holds(CANDIDATE)) reader.fail("Member without a role replaces another");
+  if (holds(VOTER) && holds(LEARNER)) reader.fail("Member is both a voter and a learner");
+  if (holds(CANDIDATE) && !holds(LEARNER)) reader.fail("Pending voter is not a learner");
+  if (holds(REPLACES) && !holds(CANDIDATE)) {
+    reader.fail("Member replaces another, but is not a pending voter");
+  }
 }
 
 const VERSION_FIRST = 1;
@@ -130,6 +132,8 @@ function checkEncodable(configuration: Configuration): void {
   }
   const named = [...voters, ...votersOutgoing, ...learners, ...candidates.map(({ id }) => id)];
   for (const id of named) {
-    if (!known.has(id)) throw new RangeError(`Cannot encode a role without its member: ${id}`);
+    if (!known.has(id)) {
+      throw new RangeError(`Cannot encode a role for a node that is not a member: ${id}`);
+    }
   }
 }

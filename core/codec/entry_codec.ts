@@ -44,14 +44,14 @@ export function readEntry(reader: ByteReader): Entry {
   const tag = reader.u8();
   const kind = KINDS.nameOf(tag & ~HAS_PROPOSAL) ?? reader.fail("Entry is of an unknown kind");
   const index = readLogIndex(reader);
-  if (index === 0) reader.fail("Entry precedes the start of the log");
+  if (index === 0) reader.fail("Entry has index 0, but the log starts at 1");
   const term = readTerm(reader);
   if (term === 0) reader.fail("Entry has no term");
   const timeMs = reader.varint();
   const payload = reader.bytes();
   if (kind === "noop" && payload.length > 0) reader.fail("No-op carries a payload");
   if (tag < HAS_PROPOSAL) return { index, term, kind, timeMs, payload };
-  if (kind === "noop") reader.fail("No-op names a proposal");
+  if (kind === "noop") reader.fail("No-op entry has a proposal id");
   const proposal = { sender: reader.varint(), requestId: reader.varint() };
   return { index, term, kind, timeMs, payload, proposal };
 }
@@ -70,7 +70,7 @@ export function writeHardState(writer: ByteWriter, hardState: HardState): void {
 export function readHardState(reader: ByteReader): HardState {
   const term = readTerm(reader);
   const votedFor = readNodeIdOrNull(reader);
-  if (term === 0 && votedFor !== null) reader.fail("Vote was cast before any term");
+  if (term === 0 && votedFor !== null) reader.fail("Hard state has a vote in term 0");
   return { term, votedFor };
 }
 

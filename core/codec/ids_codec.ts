@@ -47,6 +47,6 @@ export function writeLogPosition(writer: ByteWriter, position: LogPosition): voi
 export function readLogPosition(reader: ByteReader): LogPosition {
   const index = readLogIndex(reader);
   const term = readTerm(reader);
-  if ((index === 0) !== (term === 0)) reader.fail("Index and term disagree about the log's start");
+  if ((index === 0) !== (term === 0)) reader.fail("Index and term must both be 0, or neither");
   return { index, term };
 }

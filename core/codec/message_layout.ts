@@ -74,7 +74,7 @@ const writeTimes = nullable(struct<WriteTimes>({
   peers: list(struct({ id, ackMs: duration }), PEER_TIME_BYTES_MIN),
 }));
 
-const proposalFailure = oneOf<ProposalFailure>("Reason is unknown", {
+const proposalFailure = oneOf<ProposalFailure>("Proposal failure has an unknown code", {
   not_leader: 1,
   no_leader: 2,
   overloaded: 3,
@@ -105,7 +105,7 @@ const forwardResult: Layout<ForwardResult> = {
 };
 
 const readIndex = struct<ReadIndex>({
-  proof: oneOf("Proof is unknown", { quorum: 1, lease: 2 }),
+  proof: oneOf("Read index has an unknown kind of proof", { quorum: 1, lease: 2 }),
   index,
 });
 
@@ -145,7 +145,7 @@ const adminResult = union<AdminResult, "kind">({
   membership_refused: {
     tag: 2,
     fields: {
-      reason: oneOf("Reason is unknown", {
+      reason: oneOf("Refused membership change has an unknown reason code", {
         change_in_progress: 1,
         configuration_changed: 2,
         already_member: 3,
@@ -162,7 +162,7 @@ const adminResult = union<AdminResult, "kind">({
   transfer_refused: {
     tag: 4,
     fields: {
-      reason: oneOf("Reason is unknown", {
+      reason: oneOf("Refused leadership transfer has an unknown reason code", {
         unknown_member: 1,
         not_a_voter: 2,
         no_heir: 3,

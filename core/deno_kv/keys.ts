@@ -23,7 +23,7 @@ export const DEFAULT_DATABASE = "default";
 
 /** The warning for a key of which {@linkcode isHiddenFromPrograms} holds. */
 export const HIDDEN_KEY_WARNING: string =
-  'Programs of Deno KV cannot see this key. Theirs have the form deno/NAME/["users", 1].';
+  'Programs of Deno KV cannot see this key. Their keys look like deno/NAME/["users", 1].';
 
 /** Returns the key that programs see for a key of the store, or null if they see none. */
 export function denoKeyOf(key: string): DenoKey | null {

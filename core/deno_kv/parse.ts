@@ -51,7 +51,7 @@ class Parser {
   #value(): void {
     const reference = this.#match(/\*(\d+)/y)?.[1];
     if (reference !== undefined) {
-      const ordinal = this.#labels.get(reference) ?? this.#fail(`No <ref *${reference}> is before`);
+      const ordinal = this.#labels.get(reference) ?? this.#fail(`Undefined <ref *${reference}>`);
       return void this.#tokens.push({ kind: "reference", ordinal });
     }
     const label = this.#match(/<ref \*(\d+)>/y)?.[1];
@@ -133,7 +133,7 @@ class Parser {
     const names = new Set(["length"]);
     this.#container(array, () => {
       const name = this.#maybeName();
-      if (name !== null && isIndex(name)) this.#fail("An item has no name");
+      if (name !== null && isIndex(name)) this.#fail("Index used as name");
       if (name !== null) return this.#property(names, name);
       if (names.size > 1) this.#fail("Items come before properties");
       const holes = this.#match(/<([1-9]\d*) empty items?>/y)?.[1];

@@ -215,7 +215,7 @@ function readInteger(reader: ByteReader): number {
     complement += (~byte & 0x7f) * scale;
   }
   const sign = reader.u8();
-  if (sign > 1) reader.fail("Integer passes 64 bits");
+  if (sign > 1) reader.fail("Integer over 64 bits");
   return sign === 1 ? -complement - 1 : value;
 }
 

@@ -99,7 +99,7 @@ export function readAuthChange(reader: ByteReader): AuthChange {
 
 function readOneOf<T>(reader: ByteReader, values: readonly T[]): T {
   const value = values[reader.u8()];
-  return value === undefined ? reader.fail("Value is unknown") : value;
+  return value === undefined ? reader.fail("Access setting or right has an unknown code") : value;
 }
 
 const SWITCH = [false, true, null];

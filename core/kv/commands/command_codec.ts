@@ -55,7 +55,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
   const row = rowWithTag(reader.u8()) ?? reader.fail("Command is of an unknown kind");
   const requestKey = readRequestKey(reader);
   if (requestKey.once !== undefined && !row.takesRequestKey) {
-    reader.fail("Command cannot have a name");
+    reader.fail("This kind of command takes no session or idempotency key");
   }
   const command = row.read(reader, requestKey);
   reader.end();

@@ -240,7 +240,7 @@ export const RELATIONS: EnumCodec<Relation> = new EnumCodec<Relation>({
 const FAULTS: Readonly<Record<TxnFault, string>> = {
   too_many_operations: "Transaction has too many operations",
   nested_too_deep: "Transaction is nested too deep",
-  duplicate_key: "Transaction names a key twice",
+  duplicate_key: "Transaction writes a key twice",
 };
 
 /** No optional fields. */

@@ -230,7 +230,7 @@ function readPrevKv(reader: ByteReader): { readonly prevKv?: KvRecord | null } {
     case 2:
       return { prevKv: readOwnRecord(reader) };
     default:
-      return reader.fail("Mark of a previous record is unknown");
+      return reader.fail("Tag of a put's prevKv is unknown");
   }
 }
 

@@ -59,13 +59,13 @@ export function readRequestKey(reader: ByteReader): { readonly once?: RequestKey
     case SESSION: {
       const session = reader.varint();
       const sequence = reader.varint();
-      if (sequence === 0) reader.fail("Sequence is zero");
+      if (sequence === 0) reader.fail("Sequence number of a session request is 0");
       return { once: { session, sequence } };
     }
     case KEY:
       return { once: { idempotencyKey: readIdempotencyKey(reader) } };
     default:
-      return reader.fail("Name of a request is of an unknown kind");
+      return reader.fail("Request key is neither a session nor an idempotency key");
   }
 }
 

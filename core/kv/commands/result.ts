@@ -288,7 +288,7 @@ export function readResult(reader: ByteReader): CommandResult {
   const kind = reader.u8();
   if (kind !== REPLAYED) return readResultOf(reader, kind);
   const first = readResultOf(reader, reader.u8());
-  if (!isCacheable(first)) return reader.fail("Result cannot be a replay");
+  if (!isCacheable(first)) return reader.fail("Result is marked as replayed, but is not cacheable");
   return { ...first, replayed: true };
 }
 
@@ -299,7 +299,8 @@ function readResultOf(reader: ByteReader, kind: number): CommandResult {
     case SESSION_OPENED:
       return { kind: "session_opened", session: reader.varint(), revision: reader.varint() };
     case REFUSED: {
-      const reason = REASONS.nameOf(reader.u8()) ?? reader.fail("Reason is unknown");
+      const reason = REASONS.nameOf(reader.u8()) ??
+        reader.fail("Refusal has an unknown reason code");
       const revision = reader.varint();
       return { kind: "refused", reason, ...(revision === 0 ? {} : { revision }) };
     }

@@ -133,6 +133,6 @@ export function readDeletedRange(reader: ByteReader): DeletedRange {
   const start = reader.byteString(BOUND_BYTES_MAX) as Key;
   const isExact = reader.flag();
   const end = isExact ? keyAfter(start) : reader.byteString(BOUND_BYTES_MAX) as Key || null;
-  if (end !== null && end <= start) reader.fail("Range of deletions is empty");
+  if (end !== null && end <= start) reader.fail("Key range of compacted deletions is empty");
   return { start, end, deleteRevision: reader.varint(), putRevision: reader.varint(), isExact };
 }

@@ -65,7 +65,7 @@ export function* eventsAt(
 function checkKept(source: EventSource, revision: number): void {
   invariant(
     revision > source.compactRevision && revision <= source.revision,
-    "the events of a revision that is kept are read",
+    "events are read only for a revision that is neither compacted nor in the future",
     () => ({ revision, compactRevision: source.compactRevision }),
   );
 }
@@ -90,6 +90,6 @@ export function eventOf(
   const before = ended === undefined ? null : ended.toRecord({ keysOnly: isCut });
   const cut = isCut && before !== null ? { isBeforeCut: true } as const : {};
   if (put !== undefined) return { kind: "put", record: put.toRecord(), before, ...cut };
-  invariant(before !== null, "what is deleted was there");
+  invariant(before !== null, "a deleted key has a previous record");
   return { kind: "delete", key, before, ...cut };
 }

@@ -278,7 +278,7 @@ export function storedAt(
 function requireReadable({ revision, compactRevision }: ReadSource, asked: number): void {
   invariant(
     asked >= compactRevision && asked <= revision,
-    "a revision that is read is kept",
+    "a read is at a revision that is neither compacted nor in the future",
     () => ({ asked, revision, compactRevision }),
   );
 }

@@ -179,7 +179,7 @@ export class RecordTable extends RecordReader {
         this.#keyBytes -= records[next++]!.key.length;
         count++;
       }
-      invariant(count > 0, "a record that is deleted is current");
+      invariant(count > 0, "only the current record of a key is deleted");
       this.#remove(page, { at, count });
     }
   }

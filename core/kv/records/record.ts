@@ -104,10 +104,10 @@ export function readRecord(reader: ByteReader): KvRecord {
   const version = reader.varint();
   const lease = readLease(reader);
   const value = readValue(reader, ETCD_LIMITS.valueBytesMax);
-  if (version === 0) reader.fail("Record was never written");
+  if (version === 0) reader.fail("Record has version 0");
   // One write at most for each revision from the first to the last.
   if (modRevision - createRevision < version - 1) {
-    reader.fail("Version exceeds the number of revisions");
+    reader.fail("Record has more versions than revisions since its creation");
   }
   const record = { key, value, encoding, createRevision, modRevision, version, ...lease };
   return leaseAlias === undefined ? record : { ...record, leaseAlias };

@@ -117,8 +117,8 @@ export function readCachedReply(reader: ByteReader): CachedReply {
   const digest = RollingHash.readFrom(reader);
   const owner = reader.skip(OWNER) ? reader.byteString(FIELD_BYTES_MAX) : undefined;
   const result = readResult(reader);
-  if (!isCacheable(result)) return reader.fail("Result is of a kind that is not remembered");
-  if (result.replayed !== undefined) return reader.fail("Cached result is a replay");
+  if (!isCacheable(result)) return reader.fail("Cached result is not of a cacheable kind");
+  if (result.replayed !== undefined) return reader.fail("Cached result is marked as replayed");
   return { digest, owner, result };
 }
 

@@ -90,7 +90,9 @@ export class SectionReader {
       case "times": {
         const { revision, compactRevision } = this.#head;
         const first = revision + 1 - this.#sections[0]!.left;
-        if (first < Math.max(1, compactRevision)) reader.fail("Date is of no readable revision");
+        if (first < Math.max(1, compactRevision)) {
+          reader.fail("More revision dates than readable revisions");
+        }
         const timeMs = reader.varint();
         return this.#builder?.addTime(timeMs);
       }
@@ -104,7 +106,9 @@ export class SectionReader {
   #readSession(reader: ByteReader): void {
     const session = readSessionHead(reader);
     const { id, lastUsedMs, highestSequence } = session;
-    if (lastUsedMs > this.#head.clock.nowMs) reader.fail("Session was used in the future");
+    if (lastUsedMs > this.#head.clock.nowMs) {
+      reader.fail("Session was last used after the snapshot's time");
+    }
     if (this.#sessionIds.has(id)) reader.fail("Duplicate session");
     this.#sessionIds.add(id);
     this.#replies = { session: id, sequence: firstSequenceOf(session), highestSequence };
@@ -121,7 +125,9 @@ export class SectionReader {
     const key = readIdempotencyKey(reader);
     const atMs = reader.varint();
     const reply = readCachedReply(reader);
-    if (atMs > this.#head.clock.nowMs) reader.fail("Idempotency key was used in the future");
+    if (atMs > this.#head.clock.nowMs) {
+      reader.fail("Idempotency key was used after the snapshot's time");
+    }
     if (this.#idempotencyKeys.has(key)) reader.fail("Duplicate idempotency key");
     this.#idempotencyKeys.add(key);
     this.#builder?.addIdempotencyKey(key, { atMs, reply });
@@ -144,7 +150,7 @@ export class SectionReader {
     if (record.key <= this.#keyLast) reader.fail("Records are not in order of their keys");
     if (record.modRevision > this.#head.revision) reader.fail("Record is newer than its snapshot");
     if (record.lease !== undefined && !this.#hasLease(record.lease)) {
-      reader.fail("Lease of a record is unknown");
+      reader.fail("Record is attached to a lease that the snapshot lacks");
     }
     this.#keyLast = record.key;
     this.#builder?.addRecord(record, content.subarray(from, reader.offsetBytes));
@@ -157,10 +163,16 @@ export class SectionReader {
     const endRevision = reader.varint();
     const last = this.#pastLast;
     const isInOrder = last.key < key || (last.key === key && last.endRevision <= modRevision);
-    if (endRevision <= modRevision) reader.fail("Record ended before it began");
-    if (!isInOrder) reader.fail("Past records are not in order");
-    if (endRevision > this.#head.revision) reader.fail("Record ended after its snapshot");
-    if (isSwept(this.#head, { key, revision: endRevision })) reader.fail("Record was swept away");
+    if (endRevision <= modRevision) {
+      reader.fail("Old version was replaced or deleted before it was written");
+    }
+    if (!isInOrder) reader.fail("Old versions are not ordered by key and revision");
+    if (endRevision > this.#head.revision) {
+      reader.fail("Old version was replaced or deleted after the snapshot's revision");
+    }
+    if (isSwept(this.#head, { key, revision: endRevision })) {
+      reader.fail("Old version is one that compaction has already freed");
+    }
     this.#pastLast = { key, endRevision };
     this.#builder?.addPast(this.#pastLast, content.subarray(from, to));
   }
@@ -168,9 +180,11 @@ export class SectionReader {
   #readDeletedRange(reader: ByteReader): void {
     const range = readDeletedRange(reader);
     if (this.#deletedEnd === null || range.start < this.#deletedEnd) {
-      reader.fail("Ranges of deletions are not in order");
+      reader.fail("Key ranges of compacted deletions are not in order");
     }
-    if (range.deleteRevision > this.#head.compactRevision) reader.fail("Deletion is not compacted");
+    if (range.deleteRevision > this.#head.compactRevision) {
+      reader.fail("Compacted deletion is newer than the compact revision");
+    }
     this.#deletedEnd = range.end;
     this.#builder?.addDeletedRange(range);
   }
@@ -181,7 +195,9 @@ export class SectionReader {
     const bare = change.kind === "put_role"
       ? { ...change, role: { ...change.role, read: [], write: [] } }
       : change;
-    if (this.#auth.apply(bare) !== null) reader.fail("Tokens do not fit their roles");
+    if (this.#auth.apply(bare) !== null) {
+      reader.fail("Roles and tokens are inconsistent, or exceed their limits");
+    }
     this.#builder?.addAuth(change);
   }
 }

@@ -83,12 +83,14 @@ export function readHead(reader: ByteReader): SnapshotHead {
   const revision = reader.varint();
   if (revision === 0) reader.fail("Snapshot has no revision");
   const compactRevision = reader.varint();
-  if (compactRevision > revision) reader.fail("Snapshot is compacted past its revision");
+  if (compactRevision > revision) {
+    reader.fail("Compact revision is newer than the snapshot's revision");
+  }
   const sweptRevision = reader.varint();
   const sweptKey = reader.byteString(STORED_KEY_BYTES_MAX) as Key;
   const isSweptPast = sweptRevision > compactRevision ||
     (sweptRevision === compactRevision && sweptKey !== KEY_FIRST);
-  if (isSweptPast) reader.fail("Snapshot is swept past its compaction");
+  if (isSweptPast) reader.fail("Snapshot has freed old versions beyond its compact revision");
   return {
     version,
     revision,

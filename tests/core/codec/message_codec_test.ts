@@ -70,8 +70,11 @@ Deno.test("a count or length beyond the message's end is refused before any allo
 });
 
 Deno.test("an append whose entries leave a gap is malformed", () => {
-  assertEquals(reasonFor(appendOf(5, [entry(3, 2), entry(5, 2)])), "Entries leave a gap");
-  assertEquals(reasonFor(appendOf(5, [entry(4, 2)])), "Entries leave a gap");
+  assertEquals(
+    reasonFor(appendOf(5, [entry(3, 2), entry(5, 2)])),
+    "Entry indexes are not consecutive",
+  );
+  assertEquals(reasonFor(appendOf(5, [entry(4, 2)])), "Entry indexes are not consecutive");
 });
 
 Deno.test("an append whose terms decrease is malformed", () => {
@@ -80,15 +83,15 @@ Deno.test("an append whose terms decrease is malformed", () => {
 });
 
 Deno.test("an append with an entry from a later term than the leader's is malformed", () => {
-  assertEquals(reasonFor(appendOf(2, [entry(3, 3)])), "Entry is newer than its leader");
-  assertEquals(reasonFor(appendOf(1, [])), "Entry is newer than its leader");
+  assertEquals(reasonFor(appendOf(2, [entry(3, 3)])), "Entry has a higher term than the leader");
+  assertEquals(reasonFor(appendOf(1, [])), "Entry has a higher term than the leader");
 });
 
 Deno.test("a log position with only one of index and term equal to zero is malformed", () => {
   for (const [index, term] of [[0, 1], [1, 0]]) {
     const last = { index: index as LogIndex, term: term as Term };
     const bytes = encodeMessage({ type: "pre_vote_request", term: 1 as Term, last });
-    assertEquals(reasonFor(bytes), "Index and term disagree about the log's start");
+    assertEquals(reasonFor(bytes), "Index and term must both be 0, or neither");
   }
 });
 
@@ -96,7 +99,9 @@ Deno.test("a read index response with an unknown proof tag is malformed", () => 
   const granted = { index: 2 as LogIndex, proof: "lease" } as const;
   const bytes = encodeMessage({ type: "read_index_response", requestId: 1, granted });
   assertEquals([...bytes], [1, 35, 1, 2, 2]);
-  for (const tag of [3, 255]) assertEquals(reasonFor(bytes.with(3, tag)), "Proof is unknown");
+  for (const tag of [3, 255]) {
+    assertEquals(reasonFor(bytes.with(3, tag)), "Read index has an unknown kind of proof");
+  }
 });
 
 Deno.test("payloads are views of the message, not copies", () => {

@@ -87,7 +87,7 @@ Deno.test("decodeCommand rejects a transaction that writes a key twice", () => {
     const bytes = encodeCommand({ kind: "commit", operations });
     assertEquals(
       assertThrows(() => decodeCommand(bytes), DecodeError).reason,
-      "Transaction names a key twice",
+      "Transaction writes a key twice",
     );
   }
 });

@@ -96,7 +96,11 @@ Deno.test("RevisionTimes matches a plain list across compactions and clocks that
 Deno.test("a snapshot with more revision timestamps than revisions is rejected", () => {
   const times = RevisionTimes.upTo(2, [1, 2]);
   const state = { ...emptyState(), version: STATE_VERSIONS.etcd, times };
-  assertThrows(() => restored(snapshotOf(state)), DecodeError, "Date is of no readable revision");
+  assertThrows(
+    () => restored(snapshotOf(state)),
+    DecodeError,
+    "More revision dates than readable revisions",
+  );
 });
 
 Deno.test("lastChange walks a key's changes back only as far as the compacted revision", () => {
