@@ -1,5 +1,5 @@
-// The layout of an append. It is written out, because every write passes it and a declared layout
-// takes more time.
+// The binary layout of an AppendEntries request. It is coded directly, not declared with `struct`,
+// because every write passes through it and a declared layout is slower.
 
 import type { Entry } from "../raft/entry.ts";
 import type { AppendRequest } from "../raft/message.ts";
@@ -8,8 +8,8 @@ import { readLogIndex, readLogPosition, readTerm, writeLogPosition } from "./ids
 import type { Layout } from "./layout.ts";
 
 /**
- * The fields of an append. Reading checks that the entries follow `previous` without a gap, with
- * terms that neither decrease nor exceed the leader's.
+ * Writes and reads the fields of an AppendEntries request. Reading checks that the entries follow
+ * `previous` without a gap, with terms that neither decrease nor exceed the leader's.
  */
 export const APPEND_REQUEST: Layout<AppendRequest> = {
   write(writer, { term, previous, entries, leaderCommit }) {

@@ -15,10 +15,11 @@ export class ByteReader {
   #offset = 0;
 
   /**
-   * Reads from the first byte.
+   * Creates a reader that starts at the first byte of `bytes`.
    *
    * @param bytes Must not change while views of it are in use.
-   * @param firstOffsetBytes Offset of `bytes` in a larger format, which errors add.
+   * @param firstOffsetBytes The offset of `bytes` within a larger file or stream. It is added to
+   *   the offsets that errors report.
    */
   constructor(bytes: Uint8Array, firstOffsetBytes = 0) {
     this.#bytes = bytes;
@@ -41,7 +42,7 @@ export class ByteReader {
     return this.#bytes[this.#offset++]!;
   }
 
-  /** Reads the next byte only if it is `marker`, and returns whether it is. */
+  /** Consumes the next byte if it equals `marker`, and returns whether it did. */
   skip(marker: number): boolean {
     return this.#bytes[this.#offset] === marker && this.u8() === marker;
   }
@@ -94,7 +95,10 @@ export class ByteReader {
     return this.fail("Integer above 2^53 - 1");
   }
 
-  /** Reads a varint that counts items of at least `itemBytesMin` bytes, for which there is room. */
+  /**
+   * Reads a varint count of items. Fails if the remaining bytes cannot hold that many items of at
+   * least `itemBytesMin` bytes each.
+   */
   count(itemBytesMin: number): number {
     const count = this.varint();
     if (count > this.remainingBytes / itemBytesMin) this.fail("Count exceeds the remaining data");
@@ -136,7 +140,7 @@ export class ByteReader {
     if (this.#offset !== this.#bytes.length) this.fail("Unexpected trailing bytes");
   }
 
-  /** Throws an error with the current offset. */
+  /** Throws a {@linkcode DecodeError} with this reason and the current offset. */
   fail(reason: string): never {
     throw new DecodeError(reason, this.#firstOffset + this.#offset);
   }

@@ -1,19 +1,29 @@
-// An allocator for small byte arrays with similar lifetimes. A buffer for each would often be
-// larger than its content, and the garbage collector would visit every one.
+// An allocator for small byte arrays with similar lifetimes. A separate `ArrayBuffer` for each
+// array would often cost more memory than its content, and the garbage collector would have to
+// visit every one.
 
 import { transientBytes } from "./transient_bytes.ts";
 
 const SLAB_BYTES = 65_536;
 
-/** Largest array in a slab. A larger one has a buffer of its own, which its last user may free. */
+/**
+ * Size of the largest array that is put in a slab. A larger array gets its own buffer, which its
+ * last user may free with `freeBytes`.
+ */
 const PIECE_BYTES_MAX = 8_192;
 
-/** Allocates byte arrays from slabs. A slab stays in memory as long as any of its arrays. */
+/**
+ * Allocates small byte arrays as views of shared 64 KiB buffers (slabs). A slab stays in memory as
+ * long as any of its arrays is referenced.
+ */
 export class ByteSlab {
   #slab: Uint8Array = new Uint8Array(0);
   #used = 0;
 
-  /** Returns `sizeBytesMax` bytes, valid until the next call unless `keep` allocates them. */
+  /**
+   * Returns scratch space of `sizeBytesMax` bytes. The next call may return the same memory, except
+   * for the part that was passed to `keep`.
+   */
   reserve(sizeBytesMax: number): Uint8Array {
     if (sizeBytesMax > PIECE_BYTES_MAX) return transientBytes(sizeBytesMax);
     if (this.#used + sizeBytesMax > this.#slab.length) {
@@ -23,14 +33,17 @@ export class ByteSlab {
     return this.#slab.subarray(this.#used, this.#used + sizeBytesMax);
   }
 
-  /** Allocates `piece`, the beginning of the reserved bytes. Any other array is returned as is. */
+  /**
+   * Marks `piece`, the start of the space from `reserve`, as allocated, so that it is not handed
+   * out again. Returns `piece`. Has no effect on any other array.
+   */
   keep(piece: Uint8Array): Uint8Array {
     const isOurs = piece.buffer === this.#slab.buffer && piece.byteOffset === this.#used;
     if (isOurs) this.#used += piece.length;
     return piece;
   }
 
-  /** Returns a copy of some bytes. */
+  /** Returns a copy of `bytes`, allocated from a slab if it is small. */
   copy(bytes: Uint8Array): Uint8Array {
     const piece = this.keep(this.reserve(bytes.length));
     piece.set(bytes);

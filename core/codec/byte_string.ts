@@ -1,10 +1,13 @@
 // Binary strings, in which each character is one byte. `<` compares them by their bytes, and the
 // engine stores them with one byte a character.
 
-// The arguments of a call are on the stack, so long strings are built in pieces.
+// The arguments of a call are on the stack, so long strings are built in chunks.
 const CHUNK_BYTES = 4_096;
 
-/** Used again for the next string of its size, since it takes eight times the memory of the string. */
+/**
+ * A scratch array of character codes. It is reused for the next chunk of the same size, because it
+ * takes eight times as much memory as the string itself.
+ */
 let lastUnits: number[] = [];
 
 /** Returns `bytes[start..end)` as a binary string. */
@@ -12,7 +15,7 @@ export function toBinaryString(bytes: Uint8Array, start = 0, end: number = bytes
   let text = "";
   for (let from = start; from < end; from += CHUNK_BYTES) {
     const size = Math.min(CHUNK_BYTES, end - from);
-    // An array takes a third of the time that `apply` needs for a typed array.
+    // `apply` is three times as fast with a plain array as with a typed array.
     if (lastUnits.length !== size) lastUnits = new Array<number>(size);
     const units = lastUnits;
     for (let i = 0; i < size; i++) units[i] = bytes[from + i]!;

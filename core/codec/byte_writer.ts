@@ -12,7 +12,7 @@ export class ByteWriter {
   #size = 0;
 
   /**
-   * Starts empty.
+   * Creates an empty writer.
    *
    * @param room The expected size, or a buffer to write into. A larger one is allocated only if
    *   needed.
@@ -70,7 +70,7 @@ export class ByteWriter {
   /**
    * Writes one to eight bytes: an integer from 0 to 2^53 - 1.
    *
-   * @throws {RangeError} if it is not one
+   * @throws {RangeError} if `value` is not such an integer
    */
   varint(value: number): void {
     checkInteger(value);
@@ -151,7 +151,7 @@ export class ByteWriter {
   }
 }
 
-/** Returns the size of an integer as a varint. */
+/** Returns the number of bytes that an integer takes when it is encoded as a varint. */
 export function varintBytes(value: number): number {
   let bytes = 1;
   for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) bytes++;

@@ -9,7 +9,8 @@
 //         16 and then in the place of `replaces`, 32 known by its `incarnation`
 // ```
 //
-// Each member has its roles beside it, so that every voter is a member.
+// Roles are stored as bits of each member, not as separate lists, so the format cannot express a
+// voter that is not a member.
 
 import type { Configuration, Member, PendingVoter } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
@@ -20,8 +21,8 @@ import { readLogIndex, readNodeId } from "./ids_codec.ts";
 /**
  * Encodes a configuration.
  *
- * @throws {RangeError} if members are not in strict order of their ids, or a role belongs to no
- *   member
+ * @throws {RangeError} if members are not in strict order of their ids, or a voter or learner is
+ *   not among the members
  */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
   const writer = new ByteWriter(256);
@@ -32,7 +33,7 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
 /**
  * Decodes a configuration, with its lists in order of ids.
  *
- * @throws {DecodeError} if `bytes` are none
+ * @throws {DecodeError} if `bytes` are not a valid configuration
  */
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const reader = new ByteReader(bytes);
@@ -41,7 +42,7 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
   return configuration;
 }
 
-/** Writes a configuration. */
+/** Writes a cluster configuration: the members, each with its URL and roles. */
 export function writeConfiguration(writer: ByteWriter, configuration: Configuration): void {
   const { members, voters, votersOutgoing, learners, candidates } = configuration;
   checkEncodable(configuration);
@@ -64,9 +65,9 @@ export function writeConfiguration(writer: ByteWriter, configuration: Configurat
 }
 
 /**
- * Reads a configuration.
+ * Reads a cluster configuration that {@linkcode writeConfiguration} wrote.
  *
- * @throws {DecodeError} if there is none
+ * @throws {DecodeError} if the next bytes are not a valid configuration
  */
 export function readConfiguration(reader: ByteReader): Configuration {
   const version = reader.u8();

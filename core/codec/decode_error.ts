@@ -2,14 +2,14 @@
 
 /** The bytes do not match their format. */
 export class DecodeError extends Error {
-  /** The class, for messages. */
+  /** The name of the error class, as shown in messages. */
   override readonly name: string = "DecodeError";
-  /** The fault, without its offset. */
+  /** What is wrong with the bytes: the message without its offset. */
   readonly reason: string;
-  /** The offset of the fault in the decoded bytes. */
+  /** The position in the input at which decoding failed. */
   readonly offsetBytes: number;
 
-  /** Takes the fault ("Length passes the end") and its offset. */
+  /** Takes what is wrong ("Unexpected end of data") and the position at which decoding failed. */
   constructor(reason: string, offsetBytes: number) {
     super(`Cannot decode at byte ${offsetBytes}: ${reason}`);
     this.reason = reason;
@@ -17,22 +17,28 @@ export class DecodeError extends Error {
   }
 }
 
-/** A format's version, and the newest one that this release reads. */
+/**
+ * The format version of data that is too new to read, and the newest version that this release
+ * reads.
+ */
 export interface NewerVersion {
-  /** The version of the bytes. */
+  /** The format version that the data was written in. */
   readonly version: number;
-  /** The newest known version. */
+  /** The newest format version that this release reads. */
   readonly versionMax: number;
 }
 
-/** A snapshot is not damaged, but a later release or another state machine wrote it. */
+/**
+ * A snapshot is not corrupt, but cannot be read: a later release or a different state machine wrote
+ * it.
+ */
 export class UnknownFormatError extends DecodeError {
   /** Always `UnknownFormatError`. */
   override readonly name = "UnknownFormatError";
-  /** The version of a later release; null for another state machine. */
+  /** The format versions, if a later release wrote the snapshot. Null if another state machine did. */
   readonly newer: NewerVersion | null;
 
-  /** Builds the message. */
+  /** Builds the message, which asks for an upgrade if `newer` is given. */
   constructor(newer: NewerVersion | null) {
     super(
       newer === null

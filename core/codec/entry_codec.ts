@@ -7,7 +7,7 @@
 // hard state  term varint, votedFor text (empty: nobody)
 // ```
 //
-// The message or file around them has the version.
+// These encodings have no version byte: the enclosing message or file carries the version.
 
 import type { Entry, EntryKind } from "../raft/entry.ts";
 import type { HardState } from "../raft/persist.ts";
@@ -16,10 +16,10 @@ import type { ByteWriter } from "./byte_writer.ts";
 import { readLogIndex, readNodeIdOrNull, readTerm, writeNodeIdOrNull } from "./ids_codec.ts";
 import { EnumCodec } from "./enum_codec.ts";
 
-/** Largest size of an entry without its payload and the id of its proposal. */
+/** Maximum size of an encoded log entry, not counting its payload and its proposal id. */
 export const ENTRY_HEADER_BYTES_MAX: number = 1 + 4 * 8;
 
-/** Smallest size of an entry. */
+/** Minimum size of an encoded log entry. */
 export const ENTRY_BYTES_MIN = 5;
 
 /** Writes one entry. */
@@ -38,7 +38,7 @@ export function writeEntry(writer: ByteWriter, entry: Entry): void {
 /**
  * Reads one entry, whose payload is a view of the reader's bytes.
  *
- * @throws {DecodeError} if there is none
+ * @throws {DecodeError} if the next bytes are not a valid entry
  */
 export function readEntry(reader: ByteReader): Entry {
   const tag = reader.u8();
@@ -65,7 +65,7 @@ export function writeHardState(writer: ByteWriter, hardState: HardState): void {
 /**
  * Reads term and vote.
  *
- * @throws {DecodeError} if there are none
+ * @throws {DecodeError} if the next bytes are not a valid term and vote
  */
 export function readHardState(reader: ByteReader): HardState {
   const term = readTerm(reader);
@@ -74,7 +74,10 @@ export function readHardState(reader: ByteReader): HardState {
   return { term, votedFor };
 }
 
-/** A bit of the kind. A release that does not know it refuses the entry. */
+/**
+ * Set in an entry's kind byte if a proposal id follows. A release that does not know this bit
+ * rejects the entry.
+ */
 const HAS_PROPOSAL = 0x80;
 
 const KINDS = new EnumCodec<EntryKind>({ noop: 1, command: 2, configuration: 3 });

@@ -5,7 +5,10 @@ export class EnumCodec<Name extends string> {
   readonly #tags: Readonly<Record<Name, number>>;
   readonly #names: (Name | undefined)[] = [];
 
-  /** Takes distinct integers from 1 to 255. Zero is not used, so that blank bytes are invalid. */
+  /**
+   * Takes the byte of each name: distinct integers from 1 to 255. Zero is not used, so that zeroed
+   * data does not decode.
+   */
   constructor(tags: Readonly<Record<Name, number>>) {
     this.#tags = tags;
     for (const name in tags) this.#names[tags[name]] = name;

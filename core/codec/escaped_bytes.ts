@@ -1,20 +1,30 @@
-// Any bytes as text, without loss. A byte that is no part of a UTF-8 character becomes the lone surrogate
-// U+DC00 plus that byte, as in Python's `surrogateescape`. No valid text has one.
+// Converts arbitrary bytes to text and back, without loss. A byte that is not part of a UTF-8
+// character becomes the lone surrogate U+DC00 plus that byte, as in Python's `surrogateescape`.
+// Well-formed text never contains a lone surrogate.
 
 import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
 
 const ESCAPE_FIRST = 0xdc00;
-/** A lead byte with as many continuation bytes as it announces, or another byte above ASCII. */
+/**
+ * Matches a UTF-8 lead byte with the right number of continuation bytes, or else any single
+ * non-ASCII byte.
+ */
 const SEQUENCE =
   /[\xc0-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf7][\x80-\xbf]{3}|[\x80-\xff]/g;
 
-/** Returns the text of a binary string. */
+/**
+ * Decodes a binary string as UTF-8. Each invalid byte becomes the lone surrogate U+DC00 plus that
+ * byte, so nothing is lost.
+ */
 export function escapeBytes(binary: string): string {
   const escape = (byte: string) => String.fromCharCode(ESCAPE_FIRST + byte.charCodeAt(0));
   return binary.replace(SEQUENCE, (bytes) => decodeUtf8(bytes) ?? bytes.replace(/./gs, escape));
 }
 
-/** Returns the binary string of such a text; null if it has a lone surrogate that is no byte. */
+/**
+ * The inverse of {@linkcode escapeBytes}. Returns null if the text has a lone surrogate that does
+ * not stand for an escaped byte.
+ */
 export function unescapeBytes(text: string): string | null {
   // Every second part is an escaped byte.
   const parts = text.split(/([\udc80-\udcff])/u);

@@ -1,8 +1,12 @@
-// Frees the arrays of `transient_bytes.ts`. Clients import that file, and Node 20 lacks `transfer`.
+// Frees the arrays that `transient_bytes.ts` allocates. This is a separate file because clients
+// import that one, and Node 20 lacks `ArrayBuffer.prototype.transfer`.
 
 import { TransientBuffer } from "./transient_bytes.ts";
 
-/** Frees the whole transient array that `bytes` is a view of. It leaves any other alone. */
+/**
+ * Frees the whole buffer behind an array at once, if `transientBytes` allocated it. All views of
+ * that buffer become empty. Does nothing for any other array.
+ */
 export function freeBytes({ buffer }: Uint8Array): void {
   if (buffer instanceof TransientBuffer && !buffer.detached) buffer.transfer(0);
 }

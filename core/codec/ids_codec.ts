@@ -14,7 +14,7 @@ export function readLogIndex(reader: ByteReader): LogIndex {
   return reader.varint() as LogIndex;
 }
 
-/** Reads a read round. */
+/** Reads the number of a heartbeat round, with which a leader confirms linearizable reads. */
 export function readRound(reader: ByteReader): ReadRound {
   return reader.varint() as ReadRound;
 }
@@ -37,13 +37,13 @@ export function readNodeIdOrNull(reader: ByteReader): NodeId | null {
   return id === "" ? null : id as NodeId;
 }
 
-/** Writes a position in the log. */
+/** Writes a log position: an index and its term. */
 export function writeLogPosition(writer: ByteWriter, position: LogPosition): void {
   writer.varint(position.index);
   writer.varint(position.term);
 }
 
-/** Reads a position in the log. Its term is 0 only at index 0. */
+/** Reads a log position: an index and its term. Fails if only one of the two is 0. */
 export function readLogPosition(reader: ByteReader): LogPosition {
   const index = readLogIndex(reader);
   const term = readTerm(reader);

@@ -5,22 +5,31 @@ import type { ByteReader } from "./byte_reader.ts";
 import type { ByteWriter } from "./byte_writer.ts";
 import { EnumCodec } from "./enum_codec.ts";
 
-/** The encoding of the values of one type. */
+/**
+ * A binary format for values of type `T`: a function that writes them, and one that reads them
+ * back.
+ */
 export interface Layout<T> {
   readonly write: (writer: ByteWriter, value: T) => void;
-  /** Throws a `DecodeError` if the bytes are no such value. */
+  /** Throws a `DecodeError` if the next bytes are not a valid value. */
   readonly read: (reader: ByteReader) => T;
 }
 
-/** A layout for each field of `T`, optional ones included. Their order is that of the bytes. */
+/**
+ * A layout for each field of `T`, optional ones included. Fields are encoded in the order in which
+ * they are listed.
+ */
 type Fields<T> = { readonly [Name in keyof T]-?: Layout<T[Name]> };
 
-/** The tag of a union's member, and either its fields or a layout that is written out. */
+/**
+ * How one member of a union is encoded: its tag byte, and either layouts for its fields or a custom
+ * layout for the whole member.
+ */
 type Variant<Member, Key extends keyof Member> =
   | { readonly tag: number; readonly fields: Fields<Omit<Member, Key>> }
   | { readonly tag: number; readonly layout: Layout<Member> };
 
-/** The variant of each member of a union. The field `Key` names the member. */
+/** The encoding of each member of a discriminated union, by the value of its discriminant `Key`. */
 type Variants<T, Key extends keyof T> = {
   readonly [Member in T as Member[Key] & string]: Variant<Member, Key>;
 };
@@ -54,7 +63,7 @@ export function constant<const T>(value: T): Layout<T> {
   return { write: () => {}, read: () => value };
 }
 
-/** Returns the layout of a flag, followed by the value unless that is null. */
+/** Returns the layout of a nullable value: a presence flag, followed by the value if it is not null. */
 export function nullable<T>({ write, read }: Layout<T>): Layout<T | null> {
   return {
     write(writer, value) {
@@ -83,7 +92,7 @@ export function list<T>({ write, read }: Layout<T>, itemBytesMin = 1): Layout<re
 /**
  * Returns the layout of a union of strings: one byte.
  *
- * @param unknownTag The reason with which reading fails for any other byte.
+ * @param unknownTag The error message for reading a byte that is not in `tags`.
  */
 export function oneOf<Name extends string>(
   unknownTag: string,
@@ -115,7 +124,8 @@ export function struct<T>(fields: Fields<NoInfer<T>>): Layout<T> {
 /**
  * Returns the layout of a union of objects: the byte of the member's tag, then its fields.
  *
- * @param options `unknownTag` is the reason with which reading fails for any other byte.
+ * @param options `key` is the discriminant field. `unknownTag` is the error message for reading a
+ *   tag that no member has.
  * @throws {InvariantViolation} if two members have the same tag
  */
 export function union<T, Key extends keyof T>(

@@ -16,11 +16,11 @@ import { MESSAGE } from "./message_layout.ts";
 
 /** The reason why bytes are not a message. */
 export interface DecodeFailure {
-  /** Distinguishes it from a {@linkcode Message}. */
+  /** Distinguishes a failure from a {@linkcode Message}. */
   readonly type: "malformed";
-  /** The fault. */
+  /** What is wrong with the bytes. */
   readonly reason: string;
-  /** The offset of the fault. */
+  /** The position in the input at which decoding failed. */
   readonly offsetBytes: number;
 }
 
@@ -79,7 +79,10 @@ function sizeBytesExpected(message: Message): number {
   }
 }
 
-/** Memory for messages until they are sent: a buffer for each takes longer than the encoding. */
+/**
+ * Shared memory for encoded messages until they are sent. Allocating a buffer for each message
+ * would take longer than encoding it.
+ */
 const messages = new ByteSlab();
 
 const VERSION = 1;

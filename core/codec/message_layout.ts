@@ -45,10 +45,16 @@ import { readSnapshotChunk, writeSnapshotChunk } from "./snapshot_codec.ts";
 const POSITION_BYTES_MIN = 2;
 const PEER_TIME_BYTES_MIN = 3;
 
-/** The first byte of an applied command's result. Any other is the tag of a failure. */
+/**
+ * The first byte of a forwarded command's result if the command was applied. Any other first byte
+ * is the tag of a `ProposalFailure`.
+ */
 const APPLIED = 0;
 
-/** The only byte of a refused read index. Any other is the tag of a proof. */
+/**
+ * The single byte that encodes a refused read index request. A granted one starts with the tag of
+ * its proof (quorum or lease) instead.
+ */
 const NOT_GRANTED = 0;
 
 const term: Layout<Term> = { write: varint.write, read: readTerm };
@@ -61,7 +67,7 @@ const configuration = { write: writeConfiguration, read: readConfiguration };
 const chunk = { write: writeSnapshotChunk, read: readSnapshotChunk };
 const entries = list({ write: writeEntry, read: readEntry }, ENTRY_BYTES_MIN);
 
-/** Milliseconds, sent as whole microseconds. */
+/** A duration in milliseconds, encoded as a whole number of microseconds. */
 const duration: Layout<number> = {
   write: (writer, ms) => writer.varint(Math.round(ms * 1_000)),
   read: (reader) => reader.varint() / 1_000,
@@ -115,7 +121,10 @@ const readIndexOrNull: Layout<ReadIndex | null> = {
   read: (reader) => reader.skip(NOT_GRANTED) ? null : readIndex.read(reader),
 };
 
-/** A request names no incarnation: the leader learns it from the member's connection. */
+/**
+ * A member as a membership change names it: without `incarnation`, which the leader learns when the
+ * member connects.
+ */
 type Requested<M extends Member> = Omit<M, "incarnation">;
 
 const adminRequest = union<AdminRequest, "kind">({

@@ -1,4 +1,4 @@
-// The encoding of a snapshot's description and chunks.
+// The encoding of a snapshot's metadata and chunks.
 //
 // ```text
 // point    last position (index varint, term varint), [history], configuration
@@ -20,7 +20,10 @@ import type { ByteWriter } from "./byte_writer.ts";
 import { readConfiguration, writeConfiguration } from "./configuration_codec.ts";
 import { readLogPosition, writeLogPosition } from "./ids_codec.ts";
 
-/** Writes the position of a snapshot and its configuration. */
+/**
+ * Writes a snapshot's last log position, its `history` if it has one, and its cluster
+ * configuration.
+ */
 export function writeSnapshotPoint(writer: ByteWriter, point: SnapshotPoint): void {
   writeLogPosition(writer, point.last);
   if (point.history !== undefined) writeHistory(writer, point.history);
@@ -28,9 +31,9 @@ export function writeSnapshotPoint(writer: ByteWriter, point: SnapshotPoint): vo
 }
 
 /**
- * Reads the position of a snapshot and its configuration.
+ * Reads a snapshot's last log position, its `history` if it has one, and its cluster configuration.
  *
- * @throws {DecodeError} if there is none
+ * @throws {DecodeError} if the next bytes are not a valid snapshot point
  */
 export function readSnapshotPoint(reader: ByteReader): SnapshotPoint {
   const last = readLogPosition(reader);
@@ -55,7 +58,7 @@ function readHistory(reader: ByteReader): LogHistory {
 }
 
 /**
- * Writes a snapshot's description.
+ * Writes a snapshot's metadata: its log position, configuration, size and SHA-256 digest.
  *
  * @throws {RangeError} if the digest is not 64 lower-case hex digits
  */
@@ -71,9 +74,9 @@ export function writeSnapshotMeta(writer: ByteWriter, meta: SnapshotMeta): void 
 }
 
 /**
- * Reads a snapshot's description.
+ * Reads a snapshot's metadata: its log position, configuration, size and SHA-256 digest.
  *
- * @throws {DecodeError} if there is none
+ * @throws {DecodeError} if the next bytes are not valid metadata
  */
 export function readSnapshotMeta(reader: ByteReader): SnapshotMeta {
   const point = readSnapshotPoint(reader);
@@ -92,7 +95,8 @@ export function writeSnapshotChunk(writer: ByteWriter, chunk: SnapshotChunk): vo
 /**
  * Reads one chunk of a snapshot, whose data is a view of the reader's bytes.
  *
- * @throws {DecodeError} if there is none, or it does not lie inside its snapshot
+ * @throws {DecodeError} if the next bytes are not a valid chunk, or it does not lie inside its
+ *   snapshot
  */
 export function readSnapshotChunk(reader: ByteReader): SnapshotChunk {
   const meta = readSnapshotMeta(reader);
@@ -106,6 +110,9 @@ export function readSnapshotChunk(reader: ByteReader): SnapshotChunk {
 }
 
 const DIGEST_BYTES = 32;
-/** No configuration begins with this byte. */
+/**
+ * Announces the optional `history` of a snapshot point. No encoded configuration begins with this
+ * byte, so the reader can tell which of the two follows.
+ */
 const HISTORY_MARKER = 128;
 const TERM_START_BYTES_MIN = 3;

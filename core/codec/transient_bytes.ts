@@ -1,19 +1,29 @@
-// Large byte arrays whose last user frees them. V8 collects the whole heap after each 64 MB of new
-// buffers, which costs more than all that is done with them. A freed buffer does not count, and the
-// allocator hands its memory out again while it is still in the processor's cache.
+// Large byte arrays that their last user frees explicitly. V8 collects the whole heap after each 64
+// MB of new buffers, which costs more than all the work that is done with those buffers. A freed
+// buffer does not count towards the 64 MB, and the allocator reuses its memory while that is still
+// in the CPU cache.
 //
-// Freeing detaches the buffer. A view that is used too late is empty, and throws when it is copied. It
-// never shows the bytes of another request, as that of a reused buffer would.
+// Freeing detaches the buffer. A view that is used afterwards is empty, and throws when it is
+// copied. Unlike a view of a pooled buffer, it can never show the bytes of another request.
 
-/** The buffer of one array. No slab and no block of the store is one. */
+/**
+ * Marks a buffer that backs a single array, so that `freeBytes` may free it. Slabs and the store's
+ * arena blocks are shared, and never have this class.
+ */
 export class TransientBuffer extends ArrayBuffer {}
 
-/** Returns zeros that `freeBytes` can free. Otherwise the garbage collector does. */
+/**
+ * Allocates a zero-filled array that `freeBytes` can free early. If nobody does, it is garbage
+ * collected as usual.
+ */
 export function transientBytes(sizeBytes: number): Uint8Array {
   return new Uint8Array(new TransientBuffer(sizeBytes));
 }
 
-/** Returns bytes that freeing does not affect: the given ones, or a copy if those are transient. */
+/**
+ * Returns an array that stays valid after `freeBytes`: a copy if `bytes` came from
+ * `transientBytes`, otherwise `bytes` itself.
+ */
 export function lastingBytes(bytes: Uint8Array): Uint8Array {
   return bytes.buffer instanceof TransientBuffer ? new Uint8Array(bytes) : bytes;
 }

@@ -3,7 +3,7 @@
 
 import { bytesOf, toBinaryString } from "./byte_string.ts";
 
-// The arguments of `String.fromCharCode` are on the stack, so long text is built in pieces.
+// The arguments of `String.fromCharCode` are on the stack, so long text is built in chunks.
 const CHUNK_UNITS = 4_096;
 
 /**
@@ -22,7 +22,7 @@ export function utf8SizeBytes(text: string): number {
 }
 
 /**
- * Writes `text` to the start of `target`, which has room for it.
+ * Writes `text` as UTF-8 to the start of `target`, which must be large enough.
  *
  * @throws {RangeError} if the text holds half a surrogate pair
  */
@@ -76,7 +76,7 @@ export function encodeUtf8(text: string): string {
   return toBinaryString(bytes);
 }
 
-/** Returns the text of a binary string; null if that is not UTF-8. */
+/** Decodes a binary string (one character per byte) as UTF-8. Returns null if it is not valid UTF-8. */
 export function decodeUtf8(binary: string): string | null {
   return NOT_ASCII.test(binary) ? readUtf8(bytesOf(binary)) : binary;
 }
@@ -86,7 +86,10 @@ const NOT_ASCII = /[\x80-\uffff]/;
 /** The high bits of the lead byte of sequences of 2, 3 and 4 bytes. */
 const LEAD_BITS = [0xc0, 0xe0, 0xf0];
 
-/** The smallest code point of 2, 3 and 4 bytes; a smaller one is an overlong form. */
+/**
+ * The smallest code points that need 2, 3 and 4 bytes. A smaller one in that many bytes is an
+ * overlong form, which is invalid.
+ */
 const POINT_MIN = [0x80, 0x800, 0x1_0000];
 
 function readPoint(bytes: Uint8Array, at: number, size: number): number {

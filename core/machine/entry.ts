@@ -1,4 +1,5 @@
-// The log entries of a program's state machine.
+// The log entries of a custom state machine, which the embedding program defines in place of the
+// key-value store.
 //
 // ```text
 // command of version 1   its JSON
@@ -6,7 +7,7 @@
 // set_version            0xF9, cluster version u8, version varint, id of the store 8 B
 // ```
 //
-// No UTF-8 text and no command of the store begins with either tag.
+// Neither UTF-8 text nor a command of the key-value store begins with 0xF8 or 0xF9.
 
 import { ByteReader } from "../codec/byte_reader.ts";
 import { ByteWriter } from "../codec/byte_writer.ts";
@@ -15,34 +16,37 @@ import { readStoreId, writeStoreId } from "../kv/store_id.ts";
 import type { StoredEntry } from "../raft/entry.ts";
 import { FIRST_MACHINE_VERSION } from "./machine_versions.ts";
 
-/** A command of the program. */
+/** A command for a custom state machine, as JSON. */
 export interface ProgramCommand {
   readonly kind: "command";
-  /** The version of the machine under which it was proposed. */
+  /** The version of the custom state machine under which the command was proposed. */
   readonly version: number;
   readonly json: Uint8Array;
 }
 
-/** The command with which a leader begins the versions that all members have reported. */
+/**
+ * The command with which a leader raises the cluster version and the custom state machine's version
+ * to those that all members have reported they support.
+ */
 export interface SetVersion {
   readonly kind: "set_version";
   readonly clusterVersion: number;
-  /** The version of the machine. */
+  /** The new version of the custom state machine. */
   readonly version: number;
-  /** The id of the store, unless it has one. */
+  /** A random id, which the store adopts only if it has none yet. */
   readonly storeId: string;
 }
 
-/** The content of an entry. */
+/** The decoded payload of a log entry of a custom state machine. */
 export type MachineEntry = ProgramCommand | SetVersion;
 
 const COMMAND_TAG = 0xf8;
 const SET_VERSION_TAG = 0xf9;
 
-/** The most bytes that an entry has before the JSON of its command. */
+/** Maximum size of the header (tag and version) before a command's JSON. */
 const COMMAND_HEAD_BYTES_MAX = 9;
 
-/** Returns the payload of an entry. */
+/** Encodes a command or a `set_version` as the payload of a log entry. */
 export function encodeMachineEntry(entry: MachineEntry): Uint8Array {
   if (entry.kind === "set_version") {
     const writer = new ByteWriter();
@@ -60,7 +64,10 @@ export function encodeMachineEntry(entry: MachineEntry): Uint8Array {
   return writer.finish();
 }
 
-/** Returns the content of a payload. Any bytes that are no other entry count as a command of version 1. */
+/**
+ * Decodes the payload of a log entry. Bytes that are not a valid tagged entry are returned as the
+ * JSON of a version 1 command.
+ */
 export function decodeMachineEntry(payload: Uint8Array): MachineEntry {
   try {
     if (isTagged(payload)) return readTagged(new ByteReader(payload));
@@ -77,7 +84,10 @@ export function clusterVersionSetBy(entry: StoredEntry): number {
   return decoded.kind === "set_version" ? decoded.clusterVersion : 0;
 }
 
-/** Whether an entry is of a program's machine. The tags of the store are below the characters of JSON. */
+/**
+ * Whether a log entry belongs to a custom state machine, not to the key-value store. The first byte
+ * decides: the store's commands begin with a byte below any that can begin JSON.
+ */
 export function isOfProgram(entry: StoredEntry): boolean {
   if (entry.kind !== "command") return false;
   return isTagged(entry.payload) || JSON_START.test(String.fromCharCode(entry.payload[0] ?? 0));

@@ -1,18 +1,21 @@
 // The versions that a program declares for its state machine.
 
-/** The version of a machine that declares none, and of the entries of releases without versions. */
+/**
+ * The version of a custom state machine that declares no `versions`. It is also assumed for entries
+ * from releases that had no such versions.
+ */
 export const FIRST_MACHINE_VERSION = 1;
 
 /** The log or a snapshot has a version of the state machine that the program does not declare. */
 export class MachineVersionError extends Error {
   /** Always `MachineVersionError`. */
   override readonly name = "MachineVersionError";
-  /** The version that the node has met. */
+  /** The state machine version that the node found in its log or snapshot. */
   readonly version: number;
   /** The versions that the program declares. */
   readonly declared: readonly number[];
 
-  /** Builds the message, with the remedy. */
+  /** Builds the message, which tells the operator how to fix the mismatch. */
   constructor(version: number, declared: readonly number[]) {
     const remedy = declared.every((each) => each < version)
       ? `Start a release that declares version ${version}. A cluster does not go back`
@@ -28,9 +31,9 @@ export class MachineVersionError extends Error {
 }
 
 /**
- * Returns a copy of the versions of a definition.
+ * Validates the `versions` of a state machine definition, and returns a copy. The default is `[1]`.
  *
- * @throws {RangeError} unless they are positive integers that follow each other
+ * @throws {RangeError} unless they are consecutive positive integers in ascending order
  */
 export function declaredVersionsOf(
   { versions = [FIRST_MACHINE_VERSION] }: { readonly versions?: readonly number[] },

@@ -1,20 +1,30 @@
-// Numbers the objects that a walk through a state meets, so that it recognizes one that it meets again.
+// Numbers the objects during a traversal of a state, to detect an object that occurs more than
+// once.
 //
-// A Map of all objects of a large state costs more than their JSON, since each lookup misses the CPU's
-// caches. So most objects of a large state carry their number in a private field, which no other code
-// can see, copy or compare.
+// A Map of all objects of a large state costs more than serializing them to JSON, since each lookup
+// misses the CPU's caches. So most objects of a large state carry their number in a private field
+// (a stamp), which no other code can see, copy or compare.
 
-/** The number of objects up to which a Map is cheap, so that a walk adds no field. */
+/**
+ * The first this many objects of a traversal are tracked in a Map, which is cheap at that size.
+ * Only further ones get a private field.
+ */
 const MAPPED_OBJECTS_MAX = 10_000;
 
-/** The numbers of one walk. A walk must end before the next one begins. */
+/** Assigns numbers from 0 to the objects that one traversal visits. Traversals must not overlap. */
 export class ObjectNumbers {
-  /** The stamps of all walks form one sequence, so that no walk has to clear them. */
+  /**
+   * One counter for all traversals. A stamp below `#firstStamp` is from an earlier traversal, so
+   * stamps never need to be cleared.
+   */
   static #nextStamp = 0;
   readonly #firstStamp = ObjectNumbers.#nextStamp;
   readonly #mapped = new Map<object, number>();
 
-  /** Returns the number of an object that the walk has met. Gives any other the next one, and returns null. */
+  /**
+   * Returns the number of an object that this traversal has already visited. Otherwise assigns it
+   * the next number, and returns null.
+   */
   meet(object: object): number | null {
     const known = Stamped.stampOf(object) ?? this.#mapped.get(object) ?? -1;
     if (known >= this.#firstStamp) return known - this.#firstStamp;
@@ -30,7 +40,10 @@ export class ObjectNumbers {
   }
 }
 
-/** A base class that has its subclass add fields to an existing object. */
+/**
+ * A base class whose constructor returns its argument, so that a subclass adds its private fields
+ * to that existing object.
+ */
 class Existing {
   constructor(object: object) {
     return object;

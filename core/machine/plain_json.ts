@@ -1,15 +1,25 @@
-// Tells whether the default snapshot of a state is just its JSON. This check is faster than the writer of
-// tagged JSON, since it keeps no place and may give up.
+// Tells whether a state can be saved with plain `JSON.stringify`. This check is faster than the
+// writer of tagged JSON, since it does not track the path to each value and stops at the first one
+// that is not plain.
 
 import { ObjectNumbers } from "./object_numbers.ts";
 
-/** The depth up to which a value counts as plain. This check recurses, and `JSON.stringify` may. */
+/**
+ * Maximum nesting depth of a value that counts as plain JSON. It protects the stack: this check
+ * recurses, and `JSON.stringify` may too.
+ */
 export const PLAIN_DEPTH_MAX = 100;
 
-/** From this length on, listing the values of an array is faster than making a string of each index. */
+/**
+ * From this array length on, `Object.values` counts the properties faster than `Object.keys`, which
+ * creates a string for each index.
+ */
 const LONG_ARRAY_LENGTH = 100;
 
-/** Whether a state is a shallow tree of JSON values, of which none looks like a tag. */
+/**
+ * Whether a state consists only of JSON values, nested at most `PLAIN_DEPTH_MAX` deep, with no
+ * object that occurs twice and no property `$` (which marks a tagged value).
+ */
 export function isPlainJson(state: unknown): boolean {
   return isPlain(state, new ObjectNumbers(), 0);
 }

@@ -1,4 +1,4 @@
-// The snapshot of a program's state machine: a head, and the bytes of the program's state.
+// The snapshot of a custom state machine: a header, followed by the bytes of the program's state.
 //
 // ```text
 // format 2   "RaftKVsm", cluster version u8, version varint, revision varint, hash u32,
@@ -6,7 +6,8 @@
 // format 1   revision u64, hash u32, state
 // ```
 //
-// As a revision the first bytes of format 2 are no safe integer, so a release that lacks it refuses it.
+// Read as the revision of format 1, the magic bytes of format 2 exceed the largest safe integer. A
+// release that knows only format 1 therefore rejects format 2.
 
 import { concatBytes } from "../bytes.ts";
 import { ByteReader } from "../codec/byte_reader.ts";
@@ -17,27 +18,36 @@ import type { StateRestorer } from "../replica/state_machine.ts";
 import { LATEST_VERSION, VERSIONS } from "../versions.ts";
 import { FIRST_MACHINE_VERSION } from "./machine_versions.ts";
 
-/** The part of a machine's state that the program does not see. */
+/**
+ * The bookkeeping that RaftKV keeps beside a custom state machine's own state. It is the header of
+ * a snapshot.
+ */
 export interface MachineHead {
   readonly clusterVersion: number;
-  /** The version of the machine. */
+  /** The version of the custom state machine that is in effect. */
   readonly version: number;
-  /** The number of commands applied, and the leaps of restores. */
+  /** The number of commands applied, plus the amounts by which restores from a backup raised it. */
   readonly revision: number;
   /** The hash of all commands and their results, as an unsigned integer. */
   readonly hash: number;
   readonly storeId: string | null;
 }
 
-/** A snapshot whose state is not decoded. */
+/**
+ * A snapshot of a custom state machine, with its header decoded and the program's state still as
+ * bytes.
+ */
 export interface MachineSnapshot {
   readonly head: MachineHead;
   readonly state: Uint8Array;
-  /** Whether the state is tagged JSON, or written by the program. Null in format 1, which does not say. */
+  /**
+   * True if the state is in the default format (tagged JSON), false if the program serialized it
+   * itself. Null in format 1, which does not record this.
+   */
   readonly isDefault: boolean | null;
 }
 
-/** The head of a machine without entries. */
+/** The header of a custom state machine that has not applied any entry. */
 export const FIRST_HEAD: MachineHead = {
   clusterVersion: VERSIONS.first.state,
   version: FIRST_MACHINE_VERSION,
@@ -48,18 +58,24 @@ export const FIRST_HEAD: MachineHead = {
 
 const MAGIC = Uint8Array.from("RaftKVsm", (character) => character.charCodeAt(0));
 
-/** The number of bytes from which {@linkcode isMachineSnapshot} can tell. */
+/** The number of leading bytes that {@linkcode isMachineSnapshot} needs to see. */
 export const MACHINE_MAGIC_BYTES: number = MAGIC.length;
 
-/** Storage may pause after each slice. */
+/**
+ * Size of the slices in which a snapshot's state is passed to storage, which may pause between
+ * them.
+ */
 const SLICE_BYTES = 262_144;
 
-/** Whether bytes begin a snapshot of format 2. */
+/** Whether `bytes` begin with the magic of a custom state machine's snapshot in format 2. */
 export function isMachineSnapshot(bytes: Uint8Array): boolean {
   return MAGIC.every((byte, at) => bytes[at] === byte);
 }
 
-/** Returns a snapshot in slices. Format 1 keeps only revision, hash and state. */
+/**
+ * Encodes a snapshot as a list of byte slices. Format 1 keeps only the revision, the hash and the
+ * state.
+ */
 export function encodeMachineSnapshot(
   { head, state, isDefault }: MachineSnapshot,
   format: 1 | 2,
@@ -81,8 +97,9 @@ export function encodeMachineSnapshot(
 }
 
 /**
- * Returns a restorer that collects a snapshot of either format. Its `finish` throws a `DecodeError` if the
- * head is incomplete, or of a later release.
+ * Returns a restorer that buffers a snapshot of either format, and passes it to `onRead` when it is
+ * complete. Its `finish` throws a `DecodeError` if the header is incomplete, or from a later
+ * release.
  */
 export function machineSnapshotReader(onRead: (snapshot: MachineSnapshot) => void): StateRestorer {
   const slices: Uint8Array[] = [];
@@ -92,7 +109,7 @@ export function machineSnapshotReader(onRead: (snapshot: MachineSnapshot) => voi
   };
 }
 
-/** Returns the hash of a head as nodes compare it. */
+/** Returns the state hash as 8 hex digits, the form in which nodes compare it. */
 export function stateHashOf({ hash }: MachineHead): string {
   return hash.toString(16).padStart(8, "0");
 }

@@ -21,29 +21,35 @@ import { DecodeError } from "../codec/decode_error.ts";
 import { ObjectNumbers } from "./object_numbers.ts";
 import { isPlainJson, PLAIN_DEPTH_MAX, propertyCountOf } from "./plain_json.ts";
 
-/** A state holds a value that would not come back equal. The message names its place. */
+/**
+ * A state holds a value that would not be equal after it is saved to a snapshot and restored. The
+ * message gives the path to the value.
+ */
 export class UnsavableValueError extends Error {
   /**
    * @param path The steps from the state to the value, such as `.users` and `[3]`.
-   * @param what The value, as in "a function".
+   * @param what A description of the value, such as "a function".
    */
   constructor(path: readonly string[], what: string) {
     super(`state${path.join("")} is ${what}`);
   }
 }
 
-/** The limits of those who will read a text. */
+/** Restrictions on the serialized state, so that older releases can still read it. */
 export interface ReaderLimits {
-  /** Whether they read it with `JSON.parse`, so that the writer refuses a state that needs a tag. */
+  /** Whether readers may use plain `JSON.parse`. The writer then refuses a state that needs a tag. */
   readonly isJsonOnly: boolean;
-  /** Whether they recurse, so that the writer refuses a state that could overflow their stack. */
+  /**
+   * Whether readers may recurse. The writer then refuses a state that is nested deeply enough to
+   * overflow their stack.
+   */
   readonly isRecursive?: boolean;
 }
 
 /**
- * Returns the text of a state.
+ * Serializes a state as tagged JSON.
  *
- * @throws {UnsavableValueError} if the state would not come back equal
+ * @throws {UnsavableValueError} if the state would not be equal after {@linkcode readState}
  * @throws {RangeError} if the state is too large for one string
  */
 export function writeState(state: unknown, limits: ReaderLimits): string {
@@ -51,9 +57,9 @@ export function writeState(state: unknown, limits: ReaderLimits): string {
 }
 
 /**
- * Returns the state of a text.
+ * Parses tagged JSON back into a state.
  *
- * @throws {DecodeError} if {@linkcode writeState} has not written the text
+ * @throws {DecodeError} if the text is not output of {@linkcode writeState}
  */
 export function readState(text: string): unknown {
   try {
@@ -63,26 +69,32 @@ export function readState(text: string): unknown {
   }
 }
 
-/** The depth that the reader of cluster version 7 takes on Deno's default stack, even in nested Maps. */
+/**
+ * The nesting depth that the recursive reader of cluster version 7 can handle on Deno's default
+ * stack, even in nested Maps.
+ */
 const RECURSIVE_DEPTH_MAX = 1_800;
 
-/** The most steps that an error shows of a place. */
+/** Maximum number of path segments in an error message. The middle of a longer path is left out. */
 const SHOWN_STEPS_MAX = 20;
 
 type Fields = Record<string | number, unknown>;
 
-/** The text of a value; null if `JSON.stringify` returns that text. */
+/**
+ * The serialized form of a value. Null means that the value is plain, and `JSON.stringify` can
+ * write it.
+ */
 type Text = string | null;
 
 /**
- * Checks every value, but builds text only for tags and the containers around them. It leaves each plain
- * part to one call of `JSON.stringify`.
+ * Serializes a state as tagged JSON. It checks every value, but builds text only for tagged values
+ * and the containers around them. Each plain subtree is left to one call of `JSON.stringify`.
  */
 class StateWriter {
   readonly #isJsonOnly: boolean;
   readonly #depthMax: number;
   readonly #numbers = new ObjectNumbers();
-  /** The container of the value that the writer is at. */
+  /** The container of the value that is being visited; null at the root. */
   #current: Container | null = null;
 
   constructor({ isJsonOnly, isRecursive }: ReaderLimits) {
@@ -118,7 +130,10 @@ class StateWriter {
     return this.#tag("hole", null);
   }
 
-  /** Returns the text of a value without items. Opens any other, and returns null. */
+  /**
+   * Serializes a value that is not a container. For a container, makes it the current one so that
+   * its items are visited next, and returns null.
+   */
   #visit(value: unknown): Text {
     if (typeof value === "string" || typeof value === "boolean" || value === null) return null;
     if (typeof value === "object") return this.#visitObject(value);
@@ -183,19 +198,22 @@ class StateWriter {
 
 /** An object, array, Map or Set whose items the writer is visiting, and its text so far. */
 class Container {
-  /** The object or an array. That of a Map has each key before its value. */
+  /**
+   * The object or array itself. For a Set it is an array of the items, and for a Map an array of
+   * alternating keys and values.
+   */
   readonly items: Fields;
-  /** The names of the items; null for an array. */
+  /** The property names of an object; null for an array, Map or Set. */
   readonly names: readonly string[] | null;
   readonly tag: "object" | "dictionary" | "Map" | "Set" | null;
   readonly parent: Container | null;
   readonly depth: number;
   readonly length: number;
-  /** The index of the item that the writer is at. */
+  /** The index of the item that is being visited. */
   at = -1;
   holes = 0;
   #text = "";
-  /** The number of items in the text. */
+  /** The number of items that `#text` already contains. */
   #written = 0;
 
   constructor(items: object, tag: Container["tag"], parent: Container | null) {
@@ -207,12 +225,15 @@ class Container {
     this.length = (this.names ?? items as unknown[]).length;
   }
 
-  /** Whether `JSON.stringify` can write its items. A `toJSON` may be there without being enumerable. */
+  /**
+   * Whether `JSON.stringify` can write the whole container. `toJSON` is checked separately, because
+   * it may exist without being enumerable.
+   */
   get isPlain(): boolean {
     return this.#written === 0 && this.depth <= PLAIN_DEPTH_MAX && !("toJSON" in this.items);
   }
 
-  /** The way to the present item, such as `.users` or `[3]`. */
+  /** The path segment of the current item, such as `.users` or `[3]`. */
   get step(): string {
     const name = this.names?.[this.at];
     if (name !== undefined) {
@@ -225,7 +246,7 @@ class Container {
     return `.get(${isShown ? JSON.stringify(key) : "…"})`;
   }
 
-  /** Writes the present item, after the plain items before it. */
+  /** Appends the text of the current item, after first serializing any plain items before it. */
   writeItem(text: string): void {
     this.#writePlainItems();
     this.#append(text);
@@ -265,7 +286,10 @@ function hasSymbolKey(value: object): boolean {
   return false;
 }
 
-/** Refuses the present item of a container, or without one the state itself. */
+/**
+ * Throws an `UnsavableValueError` with the path to the container's current item, or to the whole
+ * state if `container` is null.
+ */
 function refuse(container: Container | null, what: string): never {
   const steps: string[] = [];
   for (let each = container; each !== null; each = each.parent) steps.push(each.step);
@@ -278,7 +302,7 @@ function refuse(container: Container | null, what: string): never {
 /** Turns the result of `JSON.parse` into the state, in place. It numbers objects in the writer's order. */
 class StateReader {
   readonly #objects: object[] = [];
-  /** The work that is left. The reader does the last step first. */
+  /** A stack of pending steps, which replaces recursion. */
   readonly #steps: (() => void)[] = [];
 
   read(json: unknown): unknown {
@@ -287,7 +311,10 @@ class StateReader {
     return state;
   }
 
-  /** Returns a value whose items later steps complete. */
+  /**
+   * Converts one JSON value. The items of a container are converted later, by the steps that this
+   * pushes.
+   */
   #valueOf(json: unknown): unknown {
     if (typeof json !== "object" || json === null) return json;
     const fields = json as Fields;
@@ -354,7 +381,8 @@ class StateReader {
   }
 
   #scheduleItem(items: Fields, key: string | number): void {
-    // The property exists, so that even the name `__proto__` sets no prototype.
+    // The property already exists, so this assignment sets no prototype even if the name is
+    // `__proto__`.
     this.#steps.push(() => items[key] = this.#valueOf(items[key]));
   }
 
