@@ -1,9 +1,9 @@
 // The hash by which members compare the contents of their stores.
 //
-// It covers the revisions, the keys with their readable history, the leases, and roles and tokens. Each item
-// counts in the encoding that snapshots give it, in the order of its key or id, so neither the layout of
-// memory nor the size of a step matters. Members of different releases compare their hashes: a change of
-// the definition needs a new version of the state.
+// It covers the revisions, the keys with their readable history, the leases, and roles and tokens.
+// Each item is hashed in the encoding that snapshots give it, in the order of its key or id, so
+// neither the layout of memory nor the size of a step matters. Members of different releases
+// compare their hashes: a change of the definition needs a new version of the state.
 
 import { ByteWriter } from "../codec/byte_writer.ts";
 import { STEP_WORK, type Steps, workOfBytes } from "../steps.ts";
@@ -15,7 +15,10 @@ import { KEY_FIRST, keyAfter } from "./records/key.ts";
 import { RollingHash } from "./records/rolling_hash.ts";
 import type { KvState } from "./state.ts";
 
-/** Takes a view of the state, and returns the steps that hash it. The state may change meanwhile. */
+/**
+ * Takes a view of the state, and returns a generator that hashes it in small steps. Entries may be
+ * applied between the steps.
+ */
 export function hashContents(state: KvState): Steps<string> {
   const hash = new RollingHash();
   hash.addInteger(state.revision);
@@ -37,8 +40,8 @@ function* hashSections(hash: RollingHash, sections: readonly Steps<void>[]): Ste
   return hash.toString();
 }
 
-// A damaged key or revision can send a scan back, or past the end. So each loop ends after as many items as
-// the view has, and at a step that finds none.
+// A corrupt key or revision can make a scan jump back, or past the end. So each loop stops after as
+// many items as the view has, or at a step that finds none.
 
 function* addRecords(hash: RollingHash, records: RecordReader): Steps<void> {
   for (let left = records.size, start = KEY_FIRST; left > 0;) {
@@ -98,7 +101,7 @@ function* addAuth(hash: RollingHash, items: readonly AuthChange[]): Steps<void> 
   }
 }
 
-/** Moves the bytes of a writer into the hash, and returns the work. */
+/** Hashes the bytes in a writer and clears it. Returns the amount of work, for the step to yield. */
 function addWritten(hash: RollingHash, writer: ByteWriter): number {
   const bytes = writer.peek(0);
   hash.addBytes(bytes);

@@ -21,11 +21,11 @@ import type { MemberQuota } from "./memory/member_quotas.ts";
 export interface KvState {
   /** The memory of current and old records. */
   readonly arena: Arena;
-  /** The compaction of that memory. It does not affect results. */
+  /** Defragments the arena. It does not affect the results of commands. */
   readonly compactor: ArenaCompactor;
   /** The current records. */
   readonly records: RecordTable;
-  /** The old versions. */
+  /** The replaced and deleted versions of keys. */
   readonly history: History;
   /** The changed keys of each revision after `sweptRevision`. */
   readonly changes: ChangeLog;
@@ -37,9 +37,9 @@ export interface KvState {
   version: number;
   /** The id of the store; null until a leader has committed one, from version 6 on. */
   storeId: string | null;
-  /** The quotas of the members; empty before version 3. */
+  /** The memory quotas of the members; empty before version 3. */
   quotas: readonly MemberQuota[];
-  /** The last lease id that the store chose. */
+  /** The last lease id that the store generated. The next one is counted up from it. */
   leaseLast: number;
   /**
    * The current revision. It grows by one with each transaction. An empty store has revision 1, as in
@@ -50,29 +50,40 @@ export interface KvState {
   compactRevision: number;
   /** The revision of the last compaction through etcd's API, or 0. */
   etcdCompactRevision: number;
-  /** The last revision whose unreadable versions are dropped; at most `compactRevision`. */
+  /**
+   * How far the sweep has freed compacted versions: all that were replaced or deleted up to this
+   * revision are gone. At most `compactRevision`.
+   */
   sweptRevision: number;
-  /** The last key for which this is done at the next revision, or empty. */
+  /**
+   * The sweep's progress within revision `sweptRevision + 1`: the last key that it has processed
+   * there, or empty if it has not begun.
+   */
   sweptKey: Key;
-  /** The first revision at which a watch may resume after a compaction; infinite before version 8. */
+  /**
+   * The oldest revision from which a watch may resume even if that is compacted (see
+   * `mvcc/resumption.ts`). Infinity before version 8.
+   */
   resumeFloor: number;
-  /** The swept deletions from `resumeFloor` on. */
+  /** A summary of the deletions from `resumeFloor` on that the sweep has removed from the history. */
   deletions: CompactedDeletions;
   /** The dates of the readable revisions; empty before version 4. */
   times: RevisionTimes;
   /** The replicated time of about one revision a minute, oldest first. Compaction by age uses it. */
   marks: readonly TimeMark[];
-  /** The last applied entry, or 0. */
+  /** The log index of the last applied command, or 0. */
   appliedIndex: number;
   readonly clock: ReplicatedClock;
   /** A hash of all applied entries and their results. */
   readonly digest: RollingHash;
 }
 
-/** The time of a revision. */
+/**
+ * A revision, and a replicated time at which it was the current one. Compaction by age uses these
+ * marks.
+ */
 export interface TimeMark {
   readonly revision: number;
-  /** The replicated time. */
   readonly timeMs: number;
 }
 

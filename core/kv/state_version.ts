@@ -2,7 +2,7 @@
 
 import { LATEST_VERSION, type VersionName, VERSIONS } from "../versions.ts";
 
-/** @ignore The names are those of `../versions.ts`, which is no entry point. */
+/** @ignore The names are those of `../versions.ts`, which is not a public entry point. */
 type StateVersions = Readonly<Record<VersionName | "latest", number>>;
 
 /** The versions of the state, each named by what it adds. `latest` is the newest that this release reads. */

@@ -1,17 +1,21 @@
-// Sum, minimum and maximum by the rules of Deno KV. The messages are those that its programs know.
+// Sum, minimum and maximum by the rules of Deno KV. The error messages are those that programs know
+// from Deno KV.
 
 import type { ArithmeticMutation } from "../commands/atomic_write.ts";
 import { decodeNumeric, type EncodedValue, type Numeric } from "../records/deno_value.ts";
 
-/** The reason for which an atomic write changes nothing. */
+/** Why the store refuses an atomic write of Deno KV, which then changes nothing. */
 export interface MutationFault {
-  /** The refusal of the command. */
+  /** The reason code with which the command is refused. */
   readonly reason: "not_an_integer" | "out_of_range" | "range_too_large";
-  /** One sentence for a person. */
+  /** A human-readable explanation in one sentence. */
   readonly message: string;
 }
 
-/** Returns the number that a mutation makes of a key's value, which is undefined for a missing key. */
+/**
+ * Applies a `sum`, `min` or `max` mutation to a key's stored value, and returns the new number or
+ * the failure. `stored` is undefined for a missing key.
+ */
 export function combine(
   mutation: ArithmeticMutation,
   stored: EncodedValue | undefined,
@@ -50,7 +54,10 @@ export function combine(
   };
 }
 
-/** Returns the sum of two numbers of one type, or of a `KvU64` and a bigint in its range. */
+/**
+ * Adds two numbers of the same type, or a `KvU64` and a bigint in its range. Returns null for other
+ * combinations.
+ */
 function add(a: Numeric, b: Numeric): Numeric | null {
   if (a.type === "Number") {
     return b.type === "Number" ? { type: "Number", value: a.value + b.value } : null;

@@ -1,4 +1,5 @@
-// Executes an atomic write of Deno KV as the transaction that writes the last value of each of its keys.
+// Executes an atomic write of Deno KV. It computes the final value of each key, and writes those
+// values in one ordinary transaction.
 
 import { LIMITS } from "../../limits.ts";
 import type {
@@ -18,8 +19,8 @@ import { evaluateCompare } from "./compare.ts";
 import { executeTxn, type ExpiringPut } from "./txn.ts";
 
 /**
- * Executes an atomic write at the next revision. If a check fails, it takes no revision, and its results
- * say for each check whether it holds.
+ * Executes an atomic write at the next revision. If a check fails, the revision does not advance,
+ * and its results say for each check whether it holds.
  */
 export function executeAtomicWrite(
   state: KvState,
@@ -34,11 +35,14 @@ export function executeAtomicWrite(
   const plan = new Plan(state);
   const outcome = plan.addAll(mutations)?.reason ??
     executeTxn(state, { operations: plan.operations });
-  // Sessions would keep a result for each of a thousand keys.
+  // The results are dropped: a session would otherwise cache one for each of up to a thousand keys.
   return typeof outcome === "string" ? outcome : { ...outcome, results: [] };
 }
 
-/** Returns the reason for which the store would refuse an atomic write now, or null. */
+/**
+ * Dry run of an atomic write: returns why its mutations would be refused now. Null if they would
+ * not, or if a check fails.
+ */
 export function faultOfAtomicWrite(
   state: KvState,
   { checks, mutations }: AtomicWriteRequest,
@@ -56,7 +60,10 @@ function holds({ records }: KvState, { key, relation, revision }: RevisionCheck)
   });
 }
 
-/** The effect of some mutations. It leaves the state as it is. */
+/**
+ * Works out the final put or deletion of each key that a list of mutations touches, without
+ * changing the state.
+ */
 class Plan {
   readonly #state: KvState;
   readonly #writes = new Map<Key, ExpiringPut | DeleteOperation>();
@@ -126,7 +133,7 @@ class Plan {
   }
 }
 
-/** The last time that a `Date` holds. */
+/** The latest time that a JavaScript `Date` can represent. */
 const DATE_MS_MAX = 8.64e15;
 
 const TOO_MANY: MutationFault = {

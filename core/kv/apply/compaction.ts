@@ -1,6 +1,7 @@
-// Compaction of the history. It takes effect at once, by a revision that readers compare with. The
-// memory of unreadable versions is then freed in small steps, some with each entry, since a million at
-// once would block everything else. Both are replicated state.
+// Compaction of the history. It takes effect at once, by raising `compactRevision`, which readers
+// check. The memory of the unreadable versions is then freed by the sweep: a few steps with each
+// applied entry, since freeing a million at once would block everything else. Both the compact
+// revision and the sweep's progress are replicated state.
 
 import type { LeaderTime } from "../../replica/state_machine.ts";
 import { ChangeLog } from "../mvcc/change_log.ts";
@@ -16,7 +17,10 @@ import { REVISIONS_SLACK } from "../memory/history_room.ts";
 import { historyBytesMaxOf } from "../memory/quota.ts";
 import { memoryUsageOf } from "../memory/usage.ts";
 
-/** The history that a leader retains. */
+/**
+ * How much history the store keeps. The leader compacts automatically when any of these limits is
+ * exceeded.
+ */
 export interface RetentionPolicy {
   /** Maximum age, in milliseconds of replicated time. */
   readonly ageMsMax: number;
@@ -37,15 +41,22 @@ export const DEFAULT_RETENTION_POLICY: RetentionPolicy = {
 };
 
 /**
- * Steps of sweeping with each entry. Each revision and each changed key is a step. They are more than
- * most entries add, so that sweeping catches up.
+ * How many steps of freeing compacted versions (the sweep) run after each applied entry. Each
+ * revision and each changed key is one step. Most entries add less work than this, so the sweep
+ * catches up.
  */
 const SWEEP_STEPS: number = 64;
 
-/** Steps of sweeping with a `maintain` command. They take a few milliseconds. */
+/**
+ * How many steps of the sweep run after one of the leader's own commands, such as `maintain`. They
+ * take a few milliseconds.
+ */
 const SWEEP_STEPS_OWN: number = 1_024;
 
-/** Returns the steps of sweeping after an entry. From version 3 on, no entry adds more than it sweeps. */
+/**
+ * Returns how many steps of freeing compacted versions to run after an entry. From version 3 on,
+ * that is at least twice the keys that the entry changed, so the sweep cannot fall behind.
+ */
 export function sweepStepsOf(
   { version }: KvState,
   { isOwn, changes }: { readonly isOwn: boolean; readonly changes: number },
@@ -54,7 +65,10 @@ export function sweepStepsOf(
   return version < STATE_VERSIONS.deadlines ? steps : Math.max(steps, 2 * changes);
 }
 
-/** Records the dates of new revisions, and once a minute the replicated time of the current one. */
+/**
+ * Records the date of each new revision. At most once a minute it also adds a mark with the current
+ * revision and the replicated time, for compaction by age.
+ */
 export function recordRevisionTime(state: KvState): void {
   if (state.version >= STATE_VERSIONS.etcd) state.times.advance(state, state.clock.dateMs);
   const { marks, clock: { nowMs: timeMs }, revision } = state;
@@ -63,7 +77,10 @@ export function recordRevisionTime(state: KvState): void {
   state.marks = [...marks, { revision, timeMs }];
 }
 
-/** Archives the version that the current revision replaced or deleted, and records the change. */
+/**
+ * Records that the current revision changed `key`, and moves the version that it replaced or
+ * deleted, if any, to the history.
+ */
 export function archiveVersion(state: KvState, key: Key, record: StoredRecord | undefined): void {
   state.changes.add(state.revision, key);
   if (record === undefined) return;
@@ -93,14 +110,20 @@ export function compact(state: KvState, revision: number): void {
   state.marks = state.marks.filter((mark) => mark.revision > revision);
 }
 
-/** Lets no watch resume at a revision that is compacted by now. Only the leader's compaction omits this. */
+/**
+ * Forbids watches to resume from any revision that is compacted by now, and clears the table of
+ * compacted deletions. Every compaction calls this, except the leader's automatic one.
+ */
 export function raiseResumeFloor(state: KvState): void {
   if (state.version < STATE_VERSIONS.resumableWatches) return;
   state.resumeFloor = state.compactRevision + 1;
   state.deletions = new CompactedDeletions();
 }
 
-/** Drops unreadable versions, in at most `stepsMax` steps. */
+/**
+ * Frees the old versions that compaction has made unreadable, oldest first, in at most `stepsMax`
+ * steps.
+ */
 export function sweep(state: KvState, stepsMax: number): void {
   const { changes, history, records } = state;
   let left = stepsMax;
@@ -112,7 +135,8 @@ export function sweep(state: KvState, stepsMax: number): void {
       // A revision may have changed thousands of keys. The next entry continues after this one.
       if (left <= 0) return;
       const key = keys[at]!;
-      // What this revision ended can only be read before it.
+      // A version that this revision replaced or deleted is only visible at earlier, compacted
+      // revisions.
       const ended = history.drop(key, revision);
       if (ended !== undefined && revision >= state.resumeFloor) {
         const written = history.at(key, revision) ?? records.get(key);
@@ -137,7 +161,8 @@ export function compactionDue(
   const kept = revision - compactRevision;
   const byCount = kept > policy.revisionsMax * REVISIONS_SLACK ? revision - policy.revisionsMax : 0;
   const oldMs = clock.at(time) - policy.ageMsMax;
-  // etcd's clients watch from the revision that they have read, also in an idle store.
+  // etcd clients watch from the revision that they last read, so the events of the current revision
+  // are kept even in an idle store.
   const idleMax = state.version < STATE_VERSIONS.etcd ? revision : revision - 1;
   const byAge = Math.min(marks.findLast((mark) => mark.timeMs <= oldMs)?.revision ?? 0, idleMax);
   const usage = memoryUsageOf(state);
@@ -151,8 +176,9 @@ export function compactionDue(
 }
 
 /**
- * Returns the revision before which the history has used a quarter of its age, count or size. A client that
- * would resume a watch from there needs a newer revision before the store compacts by itself.
+ * Returns the revision before which history has used up a quarter of its retention limit, by age,
+ * count or size. A client that would resume a watch from before it should be sent a newer revision,
+ * before automatic compaction removes the old one.
  *
  * @param now `idleMs` is the time since the last entry.
  */
@@ -172,7 +198,8 @@ export function agingRevisionOf(
     marks.findLast((mark) => mark.timeMs <= oldMs)?.revision ?? 0,
     revision - 1,
   );
-  // A compaction that a client of etcd has asked for ends the same watches as it does on etcd.
+  // After a compaction that an etcd client asked for, the same watches should end as they would on
+  // etcd.
   const isAskedFor = state.etcdCompactRevision > compactRevision;
   return Math.max(byCount, byAge, isAskedFor ? 0 : compactRevision);
 }

@@ -5,13 +5,14 @@ import type { Compare, Relation } from "../commands/operation.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { TreeReader } from "../records/tree.ts";
 
-/** Maximum cost of evaluating comparisons. */
+/** An upper bound of the work of evaluating a transaction's comparisons. */
 export interface CompareCost {
-  /** The number of keys in ranges. */
-  readonly keys: number;
   /**
-   * The number of value bytes. Of each value, at most as many bytes as the operand has are compared.
+   * The number of keys in the compared ranges. Single keys and comparisons of `count` are not
+   * included.
    */
+  readonly keys: number;
+  /** The number of value bytes to compare: for each key, the length of the operand. */
   readonly valueBytes: number;
 }
 
@@ -79,7 +80,10 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** Whether a relation holds. Equal integers must be of one type. */
+/**
+ * Whether `left relation right` holds. A number and a bigint never count as equal, so equal
+ * integers must be passed as the same type.
+ */
 export function isRelated(
   left: number | bigint,
   relation: Relation,

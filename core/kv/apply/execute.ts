@@ -1,4 +1,4 @@
-// Executes a command of any kind once, if its caller may.
+// Decodes and authorizes a command, and executes it unless it is a retry with a cached result.
 
 import { unreachable } from "../../assert.ts";
 import { DecodeError } from "../../codec/decode_error.ts";
@@ -18,15 +18,15 @@ import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import { budgetOf } from "./store_commands.ts";
 
-/** The content of an entry. */
+/** The decoded payload of a log entry: a command, and who sent it. */
 export interface LoggedRequest {
   readonly caller: Caller;
   readonly command: Command;
-  /** The bytes of the command. */
+  /** The encoded command, without the caller. */
   readonly encoded: Uint8Array;
 }
 
-/** Decodes the payload of an entry. Returns null if it is no command. */
+/** Decodes the payload of an entry. Returns null if it is not a valid command. */
 export function parseRequest(payload: Uint8Array): LoggedRequest | null {
   try {
     const { caller, encoded } = splitCaller(payload);
@@ -37,7 +37,10 @@ export function parseRequest(payload: Uint8Array): LoggedRequest | null {
   }
 }
 
-/** Executes a command if its caller may, by the tokens at this place of the log. */
+/**
+ * Authorizes a command against the roles and tokens as they are at this log entry, and executes it
+ * if it is allowed.
+ */
 export function executeIfAllowed(
   state: KvState,
   request: LoggedRequest,
@@ -56,12 +59,18 @@ export function executeIfAllowed(
   return executeOnce(state, request);
 }
 
-/** Returns the date by which tokens expire. The clock of one leader expires none once a quorum can decide. */
+/**
+ * Returns the date against which the expiry of tokens is checked. From version 3 on, it is 0 until
+ * a quorum's clocks have set the date, so that one leader's wrong clock cannot expire tokens.
+ */
 export function tokenDateMs({ version, clock }: KvState): number {
   return version < STATE_VERSIONS.deadlines || clock.isSet ? clock.dateMs : 0;
 }
 
-/** Whether the store would answer a command by its request key, without executing it. */
+/**
+ * Whether the store would respond to a command from its request key alone, without executing it:
+ * the command is a retry, or its session has expired.
+ */
 export function isRepeated({ idempotency, sessions, clock }: KvState, command: Command): boolean {
   const requestKey = requestKeyOf(command);
   if (requestKey === undefined) return false;
@@ -109,13 +118,14 @@ function executeOnce(
 
 function execute(state: KvState, command: Command): CommandResult {
   const row = rowOf(command);
-  // The releases that do not know the kind refuse it too.
+  // Releases that do not know this kind of command also refuse it as malformed, so all replicas
+  // agree.
   if (state.version < versionToAwait(STATE_VERSIONS[row.firstVersion])) return refused("malformed");
   const outcome = row.apply(state, command);
   return typeof outcome === "string" ? refused(outcome) : outcome;
 }
 
-/** Returns the result of a command that has no effect. */
+/** Returns the result of a command that is refused for this reason. */
 export function refused(reason: RefusalReason): CommandResult {
   return { kind: "refused", reason };
 }

@@ -31,7 +31,7 @@ export function applyLeaseCommand(
     const deleted = end(state, [lease]);
     return { kind: "lease_revoked", lease: lease.id, deleted, revision: state.revision };
   }
-  // A renewal turns a deadline into a time to live.
+  // A renewed lease expires after its time to live, even if it had a fixed deadline before.
   const { id, ttlMs, isImplicit, alias } = lease;
   const renewed = { id, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit };
   leases.set(alias === undefined ? renewed : { ...renewed, alias });
@@ -52,8 +52,9 @@ export function expireLeases(state: KvState): void {
 }
 
 /**
- * Deletes the keys whose deadline has passed, the earliest first. Keys with one write and one deadline
- * go at one revision. If very many are due, the leader proposes the command again.
+ * Deletes the keys whose deadline has passed, the earliest first. Keys that were written at the
+ * same revision with the same deadline are deleted together, at one revision. If very many are due,
+ * the leader proposes the command again.
  */
 export function expireDeadlines(state: KvState, time: QuorumTime): void {
   for (let steps = 0; steps < EXPIRY_STEPS;) {
@@ -69,7 +70,10 @@ export function nextLeaseId(state: KvState): number {
   return state.leaseLast;
 }
 
-/** Deletes leases and their keys. Returns the number of keys. Without keys, it takes no revision. */
+/**
+ * Deletes leases and their keys, and returns the number of keys. The revision advances only if
+ * there were any keys.
+ */
 function end(state: KvState, ended: readonly Lease[]): number {
   const { records, leases } = state;
   const keys = ended.flatMap((lease) => leases.end(lease));

@@ -9,8 +9,9 @@ import { compactionDue, type RetentionPolicy } from "./compaction.ts";
 import { changedQuotas } from "../memory/member_quotas.ts";
 
 /**
- * Returns the most urgent command that is due, or null. Under load, compaction and deadlines may both
- * be due at every call, so they alternate. Every command also sweeps, and expires leases.
+ * Returns the most urgent maintenance command that the leader should propose now, or null. Under
+ * load, compaction and `set_time` may both be due at every call, so they alternate. Applying any
+ * command also frees compacted versions and expires leases.
  *
  * @param options `last`: the kind of the command that the leader has proposed before.
  */
@@ -23,7 +24,7 @@ export function maintenanceDue(
   },
 ): LeaderCommand | null {
   const { stateVersion: version = 0, quorumTime = null } = time;
-  // Releases before that version do not know the command.
+  // Releases before version 3 do not know `set_version`.
   if (version > state.version && version >= STATE_VERSIONS.deadlines) {
     return { kind: "set_version", version };
   }
@@ -45,7 +46,10 @@ export function maintenanceDue(
   return isSwept && !isLeaseDue(state, time) ? null : { kind: "maintain", compactRevision: 0 };
 }
 
-/** Whether a deadline has passed, or the store needs the date and has a wrong one. */
+/**
+ * Whether the leader should propose `set_time`: a key's deadline has passed, or the store relies on
+ * its date, and that is unset or disagrees with the quorum's clocks.
+ */
 function isTimeDue(
   { version, leases, clock, auth }: KvState,
   quorumTime: QuorumTime,
@@ -61,8 +65,9 @@ function isTimeDue(
 }
 
 /**
- * Whether a lease has expired, or the leases need an entry to keep their time. Replicated time continues
- * only with the first entry of a term, and the time after the last entry of a term is lost.
+ * Whether the leases need a log entry now: one has expired, this term has no entry yet, or the last
+ * one is `CHECKPOINT_MS` old. Replicated time only resumes with the first entry of a term, and the
+ * time after the last entry of a term is lost.
  */
 function isLeaseDue({ leases, clock }: KvState, now: LeaderTime): boolean {
   const first = leases.first();
@@ -71,7 +76,14 @@ function isLeaseDue({ leases, clock }: KvState, now: LeaderTime): boolean {
       Math.min(first.expiresMs, clock.nowMs + CHECKPOINT_MS) <= clock.at(now));
 }
 
-/** More than the age of the reports from which the time of a quorum comes. */
+/**
+ * How far the leader's clock may differ from the quorum's time before it counts as wrong. It
+ * exceeds the age of the members' clock reports, from which that time is computed.
+ */
 const LEADER_SKEW_MS_MAX = 4_000;
 
+/**
+ * While leases are running, the leader appends an entry at least this often, which bounds the
+ * replicated time that is lost at a change of leader.
+ */
 const CHECKPOINT_MS = 10_000;

@@ -1,5 +1,5 @@
-// The writes of a transaction. They take effect in the records at once, and can be undone until history
-// and leases follow.
+// The writes of a transaction. They change the current records at once, and can be undone until
+// `finish` updates the history and the leases.
 
 import type { Written } from "../commands/operation_result.ts";
 import { ALIASED_ID_MIN } from "../etcd/lease_id.ts";
@@ -9,7 +9,7 @@ import type { NewRecord, StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
 import { archiveVersion } from "./compaction.ts";
 
-/** The lease of a key that has none. */
+/** The lease id that means that a key has no lease. */
 export const NO_LEASE = 0;
 
 /** A number of keys, and their size. */
@@ -27,11 +27,17 @@ interface Change {
   readonly lease: number;
 }
 
-/** The writes at the state's present revision. Each key must be written at most once. */
+/**
+ * Applies the writes of one transaction at the state's current revision, and remembers how to undo
+ * them. Each key must be written at most once.
+ */
 export class RevisionWrites {
   readonly #state: KvState;
   readonly #changes: Change[] = [];
-  /** The new keys of each lease. */
+  /**
+   * For each lease that this transaction attaches keys to, the count and size of its keys,
+   * including the new ones.
+   */
   #attached: Map<number, KeyCount> | null = null;
 
   constructor(state: KvState) {
@@ -84,7 +90,10 @@ export class RevisionWrites {
     for (const before of found) this.#changes.push({ key: before.key, before, lease: NO_LEASE });
   }
 
-  /** Counts a new key of a lease. Returns the keys of the lease with all new ones. */
+  /**
+   * Counts a key that is about to be attached to a lease. Returns the count and size of the lease's
+   * keys, including all that this transaction adds.
+   */
   attach(lease: number, key: Key): KeyCount {
     const { leases } = this.#state;
     this.#attached ??= new Map();
@@ -107,7 +116,10 @@ export class RevisionWrites {
     }
   }
 
-  /** Archives the replaced versions and updates the leases. */
+  /**
+   * Makes the writes final: moves the replaced versions to the history, and attaches and detaches
+   * the keys of leases.
+   */
   finish(): void {
     const { leases } = this.#state;
     for (const { key, before, lease } of this.#changes) {

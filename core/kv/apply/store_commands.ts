@@ -1,4 +1,5 @@
-// Executes the commands that change neither keys nor leases by themselves.
+// Executes the commands that do not directly write keys or leases: sessions, compaction, access and
+// the leader's maintenance.
 
 import type { AuthChange } from "../auth/auth_change.ts";
 import type { SetQuotasCommand, SetStoreIdCommand, SetTimeCommand } from "../commands/command.ts";
@@ -19,7 +20,10 @@ export function openSession(state: KvState): CommandResult {
   return { kind: "session_opened", session, revision: state.revision };
 }
 
-/** Compacts the history for a client. */
+/**
+ * Executes a client's `compact` command. Refuses a revision that is in the future or already
+ * compacted.
+ */
 export function compactTo(state: KvState, compactRevision: number): CommandResult {
   const { revision } = state;
   if (compactRevision > revision) {
@@ -33,7 +37,10 @@ export function compactTo(state: KvState, compactRevision: number): CommandResul
   return { kind: "compacted", compactRevision, revision };
 }
 
-/** Compacts the history for the leader, unless that has happened meanwhile. */
+/**
+ * Executes the leader's `maintain` command: compacts the history, unless it is already compacted
+ * that far.
+ */
 export function maintain(state: KvState, compactRevision: number): CommandResult {
   const { revision } = state;
   const isDue = compactRevision > state.compactRevision && compactRevision <= revision;
@@ -41,14 +48,17 @@ export function maintain(state: KvState, compactRevision: number): CommandResult
   return { kind: "maintained", revision };
 }
 
-/** Records the quotas of the members. */
+/** Records the members' memory quotas, and evicts cached replies that exceed the resulting budget. */
 export function setQuotas(state: KvState, { quotas }: SetQuotasCommand): CommandResult {
   state.quotas = quotas;
   trimReplies(state);
   return { kind: "maintained", revision: state.revision };
 }
 
-/** Gives the store its id. The first one stays: a new leader may propose before it has applied that. */
+/**
+ * Sets the store's id, unless it has one. A new leader may propose a second id before it has
+ * applied the first.
+ */
 export function setStoreId(state: KvState, { id }: SetStoreIdCommand): CommandResult {
   state.storeId ??= id;
   return { kind: "maintained", revision: state.revision };
@@ -69,14 +79,18 @@ export function changeAuth(state: KvState, change: AuthChange): CommandResult | 
   return { kind: "committed", revision: ++state.revision, succeeded: true, results: [] };
 }
 
-/** Raises the version of the state, unless it is that high. */
+/** Raises the version of the state to `version`, unless it is already at least that. */
 export function raiseVersion(state: KvState, version: number): void {
   state.version = Math.max(state.version, version);
-  // The earlier versions have swept deletions without a trace.
+  // Before version 8, the sweep did not record deletions, so no watch may resume from what is
+  // already compacted.
   if (state.resumeFloor === Infinity) raiseResumeFloor(state);
 }
 
-/** Returns the budget of cached replies; null in the versions that have none. */
+/**
+ * Returns the memory limits of cached replies, from the smallest member quota. Null before version
+ * 3, which has no such budget.
+ */
 export function budgetOf({ version, quotas }: KvState): ReplyBudget | null {
   return version < STATE_VERSIONS.deadlines ? null : replyBudgetOf(smallestOf(quotas));
 }

@@ -45,7 +45,7 @@ export function executeTxn(state: KvState, request: TxnRequest): TxnResponse | R
   return { kind: "committed", revision: state.revision, succeeded, results };
 }
 
-/** A put of an atomic write. */
+/** A put that may have a fixed expiry date, as the atomic writes of Deno KV produce it. */
 export interface ExpiringPut extends PutOperation {
   /** The date at which the key expires, in place of its time to live. */
   readonly deadlineMs?: number | undefined;
@@ -57,7 +57,10 @@ class TxnExecution {
   readonly #leaseLast: number;
   /** Each key is written once, since `validateTxn` rejects duplicates. */
   readonly #writes: RevisionWrites;
-  /** Leases for single keys. They are added when the transaction succeeds. */
+  /**
+   * The leases that puts with `ttlMs` create for their keys. They are added to the state only if
+   * the transaction succeeds.
+   */
   #granted: Lease[] | null = null;
   #rangeKeys = 0;
   #rangeKeyBytes = 0;
@@ -104,7 +107,10 @@ class TxnExecution {
     this.#writes.undo();
   }
 
-  /** Archives the replaced versions and updates the leases. */
+  /**
+   * Makes the transaction final: adds its new leases, and moves the replaced versions to the
+   * history.
+   */
   finish(): void {
     const { leases } = this.#state;
     if (this.#granted !== null) { for (const lease of this.#granted) leases.set(lease); }
@@ -175,7 +181,8 @@ class TxnExecution {
     if (lease === undefined) return NO_LEASE;
     const known = leases.get(lease);
     const isOther = before?.lease !== lease;
-    // The lease of one key cannot be joined by another: it goes with its own.
+    // An implicit lease belongs to one key and is deleted with it, so no other key may be attached
+    // to it.
     if (known === undefined || (known.isImplicit && isOther)) return "lease_not_found";
     if (isOther && !this.#attach(lease, key)) return "lease_full";
     return lease;
@@ -185,7 +192,9 @@ class TxnExecution {
   #attach(lease: number, key: Key): boolean {
     const attached = this.#writes.attach(lease, key);
     if (attached.keys > LIMITS.leaseKeysMax) return false;
-    // Old entries replay by this rule, also beside the longer keys of other commands.
+    // Skips the size check if the keys could not exceed it at the native API's key limit. Other
+    // commands can attach longer keys, but this rule must stay so that old entries replay to the
+    // same state.
     if (attached.keys * LIMITS.keyBytesMax <= LIMITS.leaseKeyBytesMax) return true;
     return attached.bytes <= LIMITS.leaseKeyBytesMax;
   }
@@ -198,7 +207,7 @@ class TxnExecution {
     const written = this.#writes.put(before, {
       key,
       encoding: "json",
-      // A counter that was given a time to live keeps it, however often it is counted up.
+      // An increment keeps the key's lease, and so its time to live.
       lease: before?.lease ?? NO_LEASE,
       value: bytesOf(`${value}`),
     });
@@ -223,7 +232,8 @@ class TxnExecution {
     if (!prevKv) return { kind: "delete", deleted };
     const prevKvs: KvRecord[] = [];
     for (const record of found) {
-      // Such a transaction is refused: what is left, gigabytes perhaps, is not even copied.
+      // The transaction will be refused, so the remaining records, perhaps gigabytes, are not
+      // copied.
       if (this.#isResultTooLarge) break;
       prevKvs.push(this.#toRecord(record));
     }

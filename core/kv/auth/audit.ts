@@ -9,34 +9,35 @@ import type { KvState } from "../state.ts";
 import type { Author } from "./auth_table.ts";
 import { FIELD_BYTES_MAX } from "./caller.ts";
 
-/** The keys that an entry changed. */
+/** The keys that one log entry changed, as the audit reports them. */
 export interface ChangedKeys {
-  /** The keys that its command wrote. */
+  /** The keys that the entry's command wrote. */
   readonly put: readonly Key[];
-  /** The keys that its command deleted. */
+  /** The keys that the entry's command deleted. */
   readonly deleted: readonly Key[];
-  /** The keys whose leases expired before its command. */
+  /** The keys that were deleted because their lease or deadline expired with this entry. */
   readonly expired: readonly Key[];
 }
 
 /** A command that the store has applied. */
 export interface AppliedCommand {
-  /** The index of its entry. */
+  /** The log index of the command's entry. */
   readonly index: number;
-  /** The command. */
+  /** The decoded command. */
   readonly command: Command;
-  /** Its origin. */
+  /** Who sent the command, and the date of its entry. */
   readonly author: Author;
-  /** Its result. */
+  /** The result of the command. */
   readonly result: CommandResult;
-  /** The changed keys; null if the audit was off before and after it. */
+  /** The keys that the entry changed; null if auditing was off both before and after the command. */
   readonly changed: ChangedKeys | null;
 }
 
 /**
  * Updates the authors of the keys that an entry has changed, and returns the keys.
  *
- * @param before The revisions before the entry, and before its command.
+ * @param before The store's revision before the entry, and before its command. Keys that changed
+ *   between the two count as expired.
  */
 export function recordAuthors(
   { changes, records, auth: { authors }, revision: last }: KvState,
@@ -61,7 +62,7 @@ export function recordAuthors(
   return changed;
 }
 
-/** Writes an author. */
+/** Writes who last changed a key, and when, into a snapshot. */
 export function writeAuthor(
   writer: ByteWriter,
   { timeMs, token, address, requestId }: Author,
@@ -70,7 +71,7 @@ export function writeAuthor(
   for (const text of [token, address, requestId]) writer.byteString(text);
 }
 
-/** Reads an author. */
+/** Reads what {@linkcode writeAuthor} wrote. */
 export function readAuthor(reader: ByteReader): Author {
   const text = () => reader.byteString(FIELD_BYTES_MAX);
   return { timeMs: reader.varint(), token: text(), address: text(), requestId: text() };

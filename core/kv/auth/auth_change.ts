@@ -1,4 +1,4 @@
-// Roles, tokens, and the changes of them in log and snapshots.
+// Roles and tokens, and the encoding of their changes in the log and in snapshots.
 //
 // ```text
 // change  kind u8
@@ -18,36 +18,42 @@ import type { Key } from "../records/key.ts";
 
 /** A named set of permissions. */
 export interface AuthRole {
-  /** Its name. */
+  /** The unique name of the role. */
   readonly name: string;
-  /** The prefixes of the keys that it may read. */
+  /** The key prefixes that the role may read. */
   readonly read: readonly Key[];
-  /** The prefixes of the keys that it may write. */
+  /** The key prefixes that the role may write. */
   readonly write: readonly Key[];
-  /** Its rights to operate the cluster. */
+  /** The role's administrative rights, such as compaction or managing members. */
   readonly rights: readonly Right[];
 }
 
 /** A token as the store keeps it. */
 export interface AuthToken {
-  /** Its name. */
+  /** The unique name of the token. */
   readonly name: string;
-  /** The SHA-256 of its secret in base64url, or the credential of a certificate (`certificate.ts`). */
+  /**
+   * The SHA-256 of the token's secret in base64url. For a token that is bound to a client
+   * certificate, the credential of its common name instead (`certificate.ts`).
+   */
   readonly hash: string;
-  /** The names of its roles. */
+  /** The names of the token's roles. */
   readonly roles: readonly string[];
-  /** The wall-clock time at which it expires; 0 if it does not. */
+  /** The wall-clock time at which the token expires, in milliseconds since 1970; 0 for never. */
   readonly expiresMs: number;
 }
 
-/** A change of settings, roles or tokens. A setting of null stays as it is. */
+/**
+ * A change of the access settings, of a role or of a token. A setting that is null is left
+ * unchanged.
+ */
 export type AuthChange =
   | { readonly kind: "settings"; readonly enabled: boolean | null; readonly audit: boolean | null }
   | { readonly kind: "put_role"; readonly role: AuthRole }
   | { readonly kind: "create_token"; readonly token: AuthToken }
   | { readonly kind: "delete_role" | "revoke_token"; readonly name: string };
 
-/** Writes a change. */
+/** Writes a change of access settings, roles or tokens, as the log and snapshots contain it. */
 export function writeAuthChange(writer: ByteWriter, change: AuthChange): void {
   const writeAll = (texts: readonly string[]) =>
     writer.list(texts, (text) => writer.byteString(text));
@@ -72,9 +78,9 @@ export function writeAuthChange(writer: ByteWriter, change: AuthChange): void {
 }
 
 /**
- * Reads a change.
+ * Reads what {@linkcode writeAuthChange} wrote.
  *
- * @throws {DecodeError} if there is none
+ * @throws {DecodeError} if the next bytes are not a valid change
  */
 export function readAuthChange(reader: ByteReader): AuthChange {
   const text = () => reader.byteString(LIMITS.keyBytesMax) as Key;

@@ -12,25 +12,34 @@ export type { Author };
 
 /** Read access to settings, roles and tokens. */
 export interface AuthReader {
-  /** Whether any of them was ever changed. Every member has said by then that it reads them. */
+  /**
+   * Whether settings, roles or tokens were ever changed. If so, every member has confirmed that its
+   * release can read them.
+   */
   readonly isUsed: boolean;
   /** Whether requests need a token. */
   readonly isEnabled: boolean;
   /** Whether the authors of changes are recorded. */
   readonly isAudited: boolean;
-  /** An object that each change replaces. */
+  /**
+   * An empty object that is replaced on every change, so that a cache can detect changes by its
+   * identity.
+   */
   readonly generation: object;
   /** Returns a role, or undefined. */
   role(name: string): AuthRole | undefined;
-  /** Returns all roles that can be changed, ordered by name. */
+  /** Returns all roles except the built-in ones, ordered by name. */
   roles(): readonly AuthRole[];
   /** Returns the token of a credential, unless it has expired by this wall-clock time. */
   token(credential: string, nowMs: number): AuthToken | undefined;
   /** Returns all stored tokens, ordered by name. */
   tokens(): readonly AuthToken[];
-  /** Returns the origin of a key's last change, if the audit has recorded it. */
+  /** Returns who last changed a key, and when, if the audit has recorded that. */
   authorOf(key: Key): Author | undefined;
-  /** Returns the settings, roles and tokens as they would be after some changes. */
+  /**
+   * Returns the settings, roles and tokens as they would be after `changes`, without modifying
+   * them.
+   */
   after(changes: readonly AuthChange[]): AuthReader;
 }
 
@@ -54,7 +63,7 @@ const BUILT_IN_TOKENS = new Map<string, AuthToken>([
 const ROLES_MAX = 1_000;
 const TOKENS_MAX = 10_000;
 
-/** Settings, roles, tokens and authors. */
+/** The replicated access state: settings, roles, tokens, and the audit's author of each key. */
 export class AuthTable implements AuthReader {
   isUsed = false;
   isEnabled = false;
@@ -63,7 +72,7 @@ export class AuthTable implements AuthReader {
   /** The authors of the present keys that were written since the audit began. */
   authors: AuthorTable = new AuthorTable();
   readonly #roles = new SizedMap<AuthRole>(({ name, read, write }) => [name, ...read, ...write]);
-  /** By hash. */
+  /** The tokens, keyed by their hash. */
   readonly #tokens = new SizedMap<AuthToken>(({ name, hash, roles }) => [name, hash, ...roles]);
   /** The hashes of the tokens, by name. */
   readonly #hashes = new Map<string, string>();
@@ -100,7 +109,7 @@ export class AuthTable implements AuthReader {
     return table;
   }
 
-  /** Applies a change, or returns the reason for which nothing changes. */
+  /** Applies a change and returns null, or returns the reason for refusing it and changes nothing. */
   apply(change: AuthChange): RefusalReason | null {
     const refusal = this.#change(change);
     if (refusal !== null) return refusal;
@@ -116,7 +125,10 @@ export class AuthTable implements AuthReader {
     }
   }
 
-  /** Returns the changes that lead from an empty table to this one, without its authors. */
+  /**
+   * Returns a list of changes that rebuilds this table from an empty one, apart from the authors of
+   * keys.
+   */
   capture(): readonly AuthChange[] {
     if (!this.isUsed) return [];
     return [
@@ -131,7 +143,8 @@ export class AuthTable implements AuthReader {
       case "settings":
         this.isEnabled = change.enabled ?? this.isEnabled;
         this.isAudited = change.audit ?? this.isAudited;
-        // Later changes would leave wrong authors.
+        // Without the audit, later writes would leave the recorded authors stale, so they are
+        // cleared.
         if (!this.isAudited) this.authors = new AuthorTable();
         return null;
       case "put_role":
@@ -175,7 +188,7 @@ export class AuthTable implements AuthReader {
   }
 }
 
-/** Roles or tokens, and the memory that they take. */
+/** A map of roles or tokens that keeps a running total of their memory. */
 class SizedMap<Item> extends Map<string, Item> {
   memoryBytes = 0;
   readonly #stringsOf: (item: Item) => readonly string[];

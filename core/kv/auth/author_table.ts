@@ -4,9 +4,12 @@ import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 import type { Key } from "../records/key.ts";
 import { Tree } from "../records/tree.ts";
 
-/** The origin of a change. */
+/** Who made a change, and when, as the audit records it. */
 export interface Author {
-  /** The leader's wall clock. */
+  /**
+   * The date of the change in milliseconds since 1970: the leader's clock, unless a quorum's clocks
+   * contradict it.
+   */
   readonly timeMs: number;
   /** The name of the token; empty without one. */
   readonly token: string;
@@ -16,11 +19,14 @@ export interface Author {
   readonly requestId: string;
 }
 
-/** Authors by key. */
+/** Maps each key to the author of its last change, and counts their memory. */
 export class AuthorTable extends Tree<Author> {
   #authorBytes = 0;
 
-  /** The memory of keys and authors. Each key counts its author, since a restored table shares none. */
+  /**
+   * The memory of keys and authors. An author is counted once for each key, even if keys share the
+   * object, because they do not share it after a restore.
+   */
   override get memoryBytes(): number {
     return super.memoryBytes + this.#authorBytes;
   }

@@ -1,10 +1,11 @@
 // Decides who may do what, for every interface. The decision never looks at records, so a denial
 // cannot tell whether a key exists.
 //
-// A write is authorized twice. The receiving node checks it, so that strangers cannot fill the log.
-// The store checks it again when it applies the entry, so that it cannot overtake a revocation. A
-// node may be behind, so it refuses a token only after a linearizable read. Roles and tokens are a
-// table of the state instead of keys, so that no range, watch or export reaches them.
+// A write is authorized twice. The receiving node checks it, so that unauthorized clients cannot
+// fill the log. The store checks it again when it applies the entry, so that a write cannot slip
+// past the revocation of its token. A node may be behind, so it refuses a token only after a
+// linearizable read. Roles and tokens are a table of the state instead of keys, so that no range,
+// watch or export reaches them.
 
 import type { Right } from "../../api/operations/access.ts";
 import type { Operation, TxnRequest } from "../commands/operation.ts";
@@ -16,12 +17,13 @@ import type { AuthReader } from "./auth_table.ts";
 import { GrantedKeys } from "./granted_keys.ts";
 import type { AtomicWriteRequest } from "../commands/atomic_write.ts";
 
-/** Reading or writing. */
+/** Whether a permission is for reading or for writing. */
 export type AccessMode = "read" | "write";
 
 /**
- * One thing that a caller may lack: a valid token, a right, or access to a key, to a range, or to all
- * keys of a lease. A lease also takes some prefix in that mode.
+ * One thing that a request requires of its caller: a valid token, an administrative right, or
+ * access to a key, to a range, or to all keys of a lease. For a lease, the caller must also have at
+ * least one prefix in that mode, even if the lease has no keys.
  */
 export type Permission =
   | { readonly kind: "token" }
@@ -30,20 +32,24 @@ export type Permission =
   | { readonly kind: "range"; readonly mode: AccessMode; readonly range: KeyRange }
   | { readonly kind: "lease"; readonly mode: AccessMode; readonly lease: number };
 
-/** The parts of the state that decisions depend on. */
+/** The parts of the state that authorization reads. */
 export interface AuthSource {
   /** Roles and tokens. */
   readonly auth: AuthReader;
   /** Returns the keys that are attached to a lease. */
   leaseKeys(lease: number): readonly Key[];
-  /** Returns the first of those keys from `from` on. Default: a search in all of them. */
+  /**
+   * Returns the first key of a lease at or after `from`. If this method is absent, `leaseKeys` is
+   * searched instead.
+   */
   leaseKeyFrom?(lease: number, from: Key): Key | undefined;
 }
 
 /**
  * Returns the first permission that a caller lacks, or null if it has all.
  *
- * @param caller Its credential, and the wall-clock time by which tokens expire.
+ * @param caller The caller's credential, and the wall-clock time against which a token's expiry is
+ *   checked.
  */
 export function authorize(
   source: AuthSource,
@@ -56,21 +62,24 @@ export function authorize(
   return needed.find((permission) => !isGranted(permission, grants, source)) ?? null;
 }
 
-/** Returns the permissions of a transaction: those of both branches. */
+/** Returns the permissions that a transaction needs: those of its comparisons and of both branches. */
 export function txnPermissionsOf(txn: TxnRequest | EtcdTxn): readonly Permission[] {
   const needed: Permission[] = [];
   addTxn(needed, txn);
   return orSomeWrite(needed);
 }
 
-/** Returns the permissions of a write of Deno KV. */
+/** Returns the permissions that an atomic write of Deno KV needs. */
 export function atomicWritePermissionsOf(write: AtomicWriteRequest): readonly Permission[] {
   const needed: Permission[] = [];
   addAtomicWrite(needed, write);
   return orSomeWrite(needed);
 }
 
-/** Even an empty transaction takes a revision. */
+/**
+ * Returns `needed`, or if that is empty, a permission that requires write access to any prefix.
+ * Even an empty transaction advances the revision.
+ */
 function orSomeWrite(needed: readonly Permission[]): readonly Permission[] {
   return needed.length > 0 ? needed : [{ kind: "lease", mode: "write", lease: 0 }];
 }
@@ -78,7 +87,8 @@ function orSomeWrite(needed: readonly Permission[]): readonly Permission[] {
 function addAtomicWrite(needed: Permission[], { checks, mutations }: AtomicWriteRequest): void {
   for (const { key } of checks) needed.push({ kind: "key", mode: "read", key });
   for (const mutation of mutations) {
-    // A role that has a key has all keys that begin with it.
+    // This also covers `delete_prefix`: roles grant prefixes, so access to a key includes all keys
+    // that begin with it.
     const { key } = mutation;
     needed.push({ kind: "key", mode: "write", key });
     if ("operand" in mutation) needed.push({ kind: "key", mode: "read", key });
@@ -104,7 +114,8 @@ function addOperation(needed: Permission[], operation: Operation | EtcdOperation
     );
   }
   const lease = operation.kind === "put" ? operation.lease ?? 0 : 0;
-  // The keys of a lease may lie in hundreds of ranges.
+  // Each lease is listed only once, since checking it is costly: its keys may lie in hundreds of
+  // ranges.
   if (lease === 0 || needed.some((each) => each.kind === "lease" && each.lease === lease)) {
     return;
   }
@@ -146,7 +157,7 @@ function isGranted(permission: Permission, grants: Grants, source: AuthSource): 
   }
 }
 
-/** The union of a token's roles. */
+/** Everything that a token's roles allow together: the keys to read and to write, and the rights. */
 interface Grants extends Readonly<Record<AccessMode, GrantedKeys>> {
   readonly rights: ReadonlySet<Right>;
 }
@@ -168,6 +179,9 @@ function grantsOf(auth: AuthReader, token: AuthToken): Grants {
   return grants;
 }
 
-/** A cache by generation of the roles. No decision depends on what it holds. */
+/**
+ * Caches the grants of recently used tokens, until roles or tokens change
+ * (`AuthReader.generation`). It affects only speed, never a decision.
+ */
 const recentGrants = new WeakMap<object, Map<AuthToken, Grants>>();
 const RECENT_TOKENS_MAX = 256;

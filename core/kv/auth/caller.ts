@@ -1,4 +1,5 @@
-// The sender of a request. Once a cluster uses tokens or the audit, the log has it before each command.
+// The sender of a request. Once a cluster uses tokens or the audit, each log entry has the sender
+// before its command.
 //
 // ```text
 // version u8 = 2, credential, address, request id, command (command.ts)
@@ -9,11 +10,14 @@ import { ByteWriter } from "../../codec/byte_writer.ts";
 
 /** The sender of a request. Each field has at most 255 ASCII characters. */
 export interface Caller {
-  /** The hash of its token, the credential of its certificate, or one of {@linkcode VOUCHED}; else empty. */
+  /**
+   * The hash of the sender's token, the credential of its certificate, or a built-in credential
+   * from {@linkcode VOUCHED}. Empty if it has none.
+   */
   readonly credential: string;
-  /** Its IP address, if it has one. */
+  /** The sender's IP address; empty if unknown. */
   readonly address: string;
-  /** The id of the request, if it has one. */
+  /** The id of the request; empty if it has none. */
   readonly requestId: string;
 }
 
@@ -21,9 +25,10 @@ export interface Caller {
 export const ANONYMOUS: Caller = { credential: "", address: "", requestId: "" };
 
 /**
- * The credentials that a node checks by its own settings. `root`: its root token, with all rights.
- * `member`: the cluster's secret, with the right `members`. `visitor`: a node of a cluster without a
- * secret, with no right. No hash and no name of a token has this form.
+ * The built-in credentials, which a node authenticates from its own settings instead of from stored
+ * tokens. `root`: the node's root token, with all rights. `member`: the cluster's secret, with the
+ * right `members`. `visitor`: a node of a cluster without a secret, with no rights. No hash or name
+ * of a stored token has this form.
  */
 export const VOUCHED: Readonly<Record<"root" | "member" | "visitor", string>> = {
   root: "(root)",
@@ -31,7 +36,7 @@ export const VOUCHED: Readonly<Record<"root" | "member" | "visitor", string>> = 
   visitor: "(visitor)",
 };
 
-/** Puts a caller before an encoded command. */
+/** Returns the payload of a log entry: the encoded caller, followed by an encoded command. */
 export function withCaller(command: Uint8Array, caller: Caller): Uint8Array {
   const writer = new ByteWriter(callerBytesMaxOf(caller) + command.length);
   writeCaller(writer, caller);
@@ -47,7 +52,7 @@ export function writeCaller(writer: ByteWriter, { credential, address, requestId
   writer.byteString(requestId);
 }
 
-/** Returns the room that {@linkcode writeCaller} needs. */
+/** Returns an upper bound of the bytes that {@linkcode writeCaller} writes. */
 export function callerBytesMaxOf({ credential, address, requestId }: Caller): number {
   return 16 + credential.length + address.length + requestId.length;
 }
@@ -68,7 +73,7 @@ export function splitCaller(
   return { caller, encoded: reader.raw(reader.remainingBytes) };
 }
 
-/** The size of the longest field of a caller. */
+/** Maximum length of each field of a caller: credential, address and request id. */
 export const FIELD_BYTES_MAX = 255;
 
 const VERSION = 2;

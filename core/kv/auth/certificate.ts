@@ -4,7 +4,10 @@
 
 import { FIELD_BYTES_MAX } from "./caller.ts";
 
-/** Returns the credential of a common name; null if that is empty, too long or no Unicode. */
+/**
+ * Returns the credential for a client certificate's common name: `cn:` and the URI-encoded name.
+ * Null if the name is empty, too long or not well-formed Unicode.
+ */
 export function certificateCredential(commonName: string): string | null {
   if (commonName === "" || !commonName.isWellFormed()) return null;
   const credential = PREFIX + encodeURI(commonName);

@@ -3,7 +3,10 @@
 import type { KeyRange } from "../mvcc/range.ts";
 import { type Key, KEY_FIRST, prefixEnd } from "../records/key.ts";
 
-/** Sorted ranges that neither overlap nor touch, so that one binary search decides about a key or range. */
+/**
+ * The keys that a set of prefixes grants. They are kept as sorted ranges that neither overlap nor
+ * touch, so that one binary search checks a key or a range.
+ */
 export class GrantedKeys {
   readonly #ranges: { readonly start: Key; end: Key | null }[] = [];
 
@@ -35,9 +38,10 @@ export class GrantedKeys {
   }
 
   /**
-   * Whether all keys of a sorted set are granted. It looks at one key in each range at most.
+   * Whether all keys of a sorted set are granted. It examines at most one key of the set per
+   * granted range.
    *
-   * @param ceiling Returns the first key of the set from a key on.
+   * @param ceiling Returns the first key of the set at or after the given key.
    */
   hasAll(ceiling: (from: Key) => Key | undefined): boolean {
     for (let from: Key | null = KEY_FIRST; from !== null;) {

@@ -1,4 +1,5 @@
-// The write of Deno KV: checks, and mutations that build on each other.
+// Deno KV's atomic write, and its encoding. It has checks, and mutations of which each sees the
+// effects of the earlier ones.
 //
 // ```text
 // atomic write  count varint, checks; count varint, mutations
@@ -25,21 +26,24 @@ import {
 import type { Relation } from "./operation.ts";
 import { RELATIONS } from "./operation_codec.ts";
 
-/** Applies mutations at one revision if all checks hold. */
+/** Deno KV's atomic write: if all checks hold, all mutations are applied at one revision. */
 export interface AtomicWriteRequest {
-  /** The conditions. */
+  /** The conditions that must all hold for the mutations to be applied. */
   readonly checks: readonly RevisionCheck[];
   /** The changes. Each sees those before it, and a key may occur more than once. */
   readonly mutations: readonly KeyMutation[];
 }
 
-/** Compares the revision of a key's last write, which is 0 for a missing key. */
+/**
+ * A condition of an atomic write. It compares the revision of a key's last write, which is 0 for a
+ * missing key.
+ */
 export interface RevisionCheck {
   /** The key. */
   readonly key: Key;
-  /** The relation of its revision to `revision`. */
+  /** How the revision of the key's last write must compare to `revision`. */
   readonly relation: Relation;
-  /** The operand. */
+  /** The revision to compare with. */
   readonly revision: number;
 }
 
@@ -61,19 +65,22 @@ export interface SetMutation {
   readonly expireAtMs: number;
 }
 
-/** Combines the number of a key with an operand. A missing key takes the operand. */
+/**
+ * Deno KV's `sum`, `min` or `max`: combines the number stored in a key with an operand. A missing
+ * key is set to the operand.
+ */
 export interface ArithmeticMutation {
   /** The kind of mutation. */
   readonly kind: "sum" | "min" | "max";
   /** The key. */
   readonly key: Key;
-  /** The operand. */
+  /** The number to add, or to compare with the stored one. */
   readonly operand: EncodedValue;
-  /** The least result of a sum. */
+  /** The lower bound for the result of a sum, or null for none. */
   readonly min: EncodedValue | null;
-  /** The greatest result of a sum. */
+  /** The upper bound for the result of a sum, or null for none. */
   readonly max: EncodedValue | null;
-  /** Whether a sum stops at its bounds rather than fail. */
+  /** Whether a sum outside its bounds is clamped to them. Otherwise the write fails. */
   readonly clamps: boolean;
 }
 
@@ -156,9 +163,12 @@ function readEncoded(reader: ByteReader): EncodedValue {
   return { encoding: readValueEncoding(reader), value: readValue(reader) };
 }
 
-/** Leaves room for a versionstamp. */
+/**
+ * Maximum size of a key in an atomic write. It is below the limit of stored keys, because
+ * `set_versionstamped` appends a versionstamp.
+ */
 const KEY_BYTES_MAX = STORED_KEY_BYTES_MAX - 32;
-/** Most bytes of a check or mutation besides its key and values. */
+/** Upper bound of the encoded size of one check or mutation, not counting its key and values. */
 const ITEM_BYTES = 24;
 const KINDS = new EnumCodec<KeyMutation["kind"]>({
   set: 1,

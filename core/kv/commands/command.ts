@@ -19,36 +19,42 @@ export type Command =
   | AtomicWriteCommand
   | EtcdCommand;
 
-/** Executes a write of Deno KV. */
+/** Executes an atomic write of Deno KV: checks, and mutations that are applied if all checks hold. */
 export interface AtomicWriteCommand extends AtomicWriteRequest, Idempotent {
   /** The kind of command. */
   readonly kind: "atomic_write";
 }
 
-/** Changes settings, roles or tokens. It takes a revision, so that watches wake and are checked. */
+/**
+ * Changes the access settings, roles or tokens. It advances the revision, so that watches wake up
+ * and their permissions are checked again.
+ */
 export interface AuthCommand {
   /** The kind of command. */
   readonly kind: "auth";
-  /** The change. */
+  /** The change of settings, of a role or of a token. */
   readonly change: AuthChange;
 }
 
-/** Field of the commands that can be made idempotent. */
+/** The optional request key of the commands that a client can retry safely. */
 export interface Idempotent {
   /**
-   * Identifies the request, so that a repetition gets the first result. Without it, a repetition takes
-   * effect again.
+   * Identifies the request, so that a retry gets the result of the first execution. Without it, a
+   * retry is executed again.
    */
   readonly once?: RequestKey;
 }
 
-/** Executes one branch of operations atomically, at one revision. */
+/**
+ * Executes a transaction: evaluates its comparisons, and runs one of its two branches atomically,
+ * at one revision.
+ */
 export interface TxnCommand extends TxnRequest, Idempotent {
   /** The kind of command. */
   readonly kind: "commit";
 }
 
-/** Opens a session, in which a repeated command takes effect once. */
+/** Opens a client session. Within it, a command that is retried takes effect only once. */
 export interface OpenSessionCommand {
   /** The kind of command. */
   readonly kind: "open_session";
@@ -62,7 +68,7 @@ export interface CompactCommand extends Idempotent {
   readonly revision: number;
 }
 
-/** A command that no client can send. */
+/** A maintenance command that only the leader proposes, on its own initiative. */
 export type LeaderCommand =
   | MaintainCommand
   | SetVersionCommand
@@ -70,29 +76,35 @@ export type LeaderCommand =
   | SetQuotasCommand
   | SetStoreIdCommand;
 
-/** Raises the version of the state. Every member has agreed to it. */
+/**
+ * Raises the version of the state (the cluster version). The leader proposes it once every member
+ * has agreed to that version.
+ */
 export interface SetVersionCommand {
   /** The kind of command. */
   readonly kind: "set_version";
-  /** The version. */
+  /** The new version of the state. */
   readonly version: number;
 }
 
-/** Sets the date by the clocks of a quorum, and deletes the keys whose deadline has passed by it. */
+/**
+ * Sets the store's date to a time that the clocks of a quorum have reached, and deletes the keys
+ * whose expiry deadline has passed by then.
+ */
 export interface SetTimeCommand extends QuorumTime {
   /** The kind of command. */
   readonly kind: "set_time";
 }
 
-/** Records the quotas of the members. */
+/** Records each member's memory quota in the replicated state. */
 export interface SetQuotasCommand {
   /** The kind of command. */
   readonly kind: "set_quotas";
-  /** The quota of each member that has one. */
+  /** The memory quota of each member that has one. */
   readonly quotas: readonly MemberQuota[];
 }
 
-/** Gives the store its id, unless it has one. */
+/** Sets the store's random id. It has no effect if the store already has one. */
 export interface SetStoreIdCommand {
   /** The kind of command. */
   readonly kind: "set_store_id";
@@ -125,7 +137,7 @@ export interface LeaseGrantCommand extends Idempotent {
 export interface LeaseKeepAliveCommand extends Idempotent {
   /** The kind of command. */
   readonly kind: "lease_keep_alive";
-  /** The id. */
+  /** The id of the lease. */
   readonly lease: number;
 }
 
@@ -133,11 +145,14 @@ export interface LeaseKeepAliveCommand extends Idempotent {
 export interface LeaseRevokeCommand extends Idempotent {
   /** The kind of command. */
   readonly kind: "lease_revoke";
-  /** The id. */
+  /** The id of the lease. */
   readonly lease: number;
 }
 
-/** Returns the request key of a command, if it has one. */
+/**
+ * Returns the session reference or idempotency key by which a retry of the command is recognized,
+ * if it has one.
+ */
 export function requestKeyOf(command: Command): RequestKey | undefined {
   return "once" in command ? command.once : undefined;
 }

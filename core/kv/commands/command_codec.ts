@@ -19,11 +19,17 @@ import type { Operation } from "./operation.ts";
 import { readRequestKey, writeRequestKey } from "./request_key.ts";
 
 const VERSION = 1;
-/** The room for all but the operations. With too little, the writer would copy a large value again. */
+/**
+ * Buffer space for everything in a command except its operations. If it were too small, the writer
+ * would have to grow its buffer and copy a large value again.
+ */
 const HEADER_BYTES = 64 + LIMITS.idempotencyKeyBytesMax;
 const OPERATION_HEADER_BYTES = 16;
 
-/** Memory for encoded commands. Neighbours in the log are freed together. */
+/**
+ * Shared memory for encoded commands. Slabs suit them, because neighbouring log entries are freed
+ * together.
+ */
 const payloads = new ByteSlab();
 
 /** Encodes a command. It checks no limits; {@linkcode decodeCommand} does. */
@@ -31,7 +37,10 @@ export function encodeCommand(command: Command): Uint8Array {
   return encodeRequest(command, null);
 }
 
-/** Encodes a command after its caller, if the payload is to name one. */
+/**
+ * Encodes a command as the payload of a log entry. If `caller` is not null, it is written before
+ * the command.
+ */
 export function encodeRequest(command: Command, caller: Caller | null): Uint8Array {
   const row = rowOf(command);
   const callerBytes = caller === null ? 0 : callerBytesMaxOf(caller);
@@ -47,7 +56,7 @@ export function encodeRequest(command: Command, caller: Caller | null): Uint8Arr
 /**
  * Decodes a command. Its values are views of `bytes`.
  *
- * @throws {DecodeError} if `bytes` contain no command, or it exceeds a limit or names a key twice
+ * @throws {DecodeError} if `bytes` contain no command, or it exceeds a limit or writes a key twice
  */
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);
@@ -62,13 +71,19 @@ export function decodeCommand(bytes: Uint8Array): Command {
   return command;
 }
 
-/** Returns the change of settings, roles or tokens in the payload of an entry. It decodes no other command. */
+/**
+ * Returns the change of access settings, roles or tokens in the payload of a log entry. Returns
+ * null for any other command, without decoding it.
+ */
 export function authChangeIn(payload: Uint8Array): AuthChange | null {
   const { encoded } = splitCaller(payload);
   return encoded[1] === COMMANDS.auth.tag ? (decodeCommand(encoded) as AuthCommand).change : null;
 }
 
-/** Returns the quotas that a payload records; null for any other command, which it does not decode. */
+/**
+ * Returns the members' quotas if the payload is a `set_quotas` command. Returns null for any other
+ * command, without decoding it.
+ */
 export function quotasIn(payload: Uint8Array): SetQuotasCommand["quotas"] | null {
   // The leader's own commands have no caller.
   const isQuotas = payload[0] === VERSION && payload[1] === COMMANDS.set_quotas.tag;

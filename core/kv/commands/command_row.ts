@@ -1,4 +1,5 @@
-// The columns of the table of commands. None has a default, so a new kind must decide each.
+// The fields of a row in the table of commands (`command_table.ts`). None has a default, so a new
+// kind of command must define them all.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
@@ -11,32 +12,47 @@ import type { CommandResult, RefusalReason } from "./result.ts";
 
 /** All that the store knows about one kind of command. */
 export interface CommandRow<C extends Command> {
-  /** The byte of the kind in the log. */
+  /** The byte that identifies this kind of command in the log. */
   readonly tag: number;
-  /** The first version of the state that has the kind. It is a name, so that it cannot be `latest`. */
+  /**
+   * The first version of the state that supports this kind of command. It is given by name so that
+   * it cannot be `latest`, which changes between releases.
+   */
   readonly firstVersion: VersionName;
-  /** The proposer. The store checks no token for a command of the leader. */
+  /** Who proposes this kind of command. The store checks no token for the leader's own commands. */
   readonly sender: C extends LeaderCommand ? "leader" : "client";
-  /** Whether it may have a request key. */
+  /** Whether the command may carry a request key (a session reference or an idempotency key). */
   readonly takesRequestKey: C extends unknown ? "once" extends keyof C ? true : false : never;
-  /** Returns the first version that has all its parts, such as operations. Null if it has no parts. */
+  /**
+   * Returns the first version of the state that supports all parts of a command, such as its
+   * operations and comparisons. Null instead of a function for kinds without such parts.
+   */
   readonly partsVersion: ((command: C) => number) | null;
   write(writer: ByteWriter, command: C): void;
-  /** Reads its fields. It fails the reader if they are malformed, or exceed a limit. */
+  /** Decodes the command's fields. Throws a `DecodeError` if they are malformed, or exceed a limit. */
   read(reader: ByteReader, requestKey: Idempotent): C;
   /** Returns the permissions that a caller needs. */
   permissions(command: C): readonly Permission[];
-  /** Returns the most memory that it adds. A full store accepts a command that adds none. */
+  /**
+   * Returns an upper bound of the memory that the command adds to the state. A full store still
+   * accepts a command for which this is 0.
+   */
   growthBytes(command: C): number;
-  /** Estimates its work in writes of one small key. `copyCost` is the work of replicating its bytes. */
+  /**
+   * Estimates the command's work, where 1 is the write of one small key. `copyCost` is the work of
+   * replicating its bytes.
+   */
   cost(command: C, known: { readonly store: KvReader; readonly copyCost: number }): number;
-  /** Whether it visits a few thousand keys at most. */
+  /**
+   * Whether the command visits at most a few thousand keys, so that it is certain to be applied
+   * quickly.
+   */
   isQuick(command: C): boolean;
-  /** Executes it. A refused command changes no key. */
+  /** Executes the command. A refused command changes no key. */
   apply(state: KvState, command: C): CommandResult | RefusalReason;
 }
 
-/** The rows of a union of commands, by kind. */
+/** A table with one `CommandRow` for each kind of command. */
 export type CommandRows<C extends Command> = {
   readonly [Kind in C["kind"]]: CommandRow<Extract<C, { readonly kind: Kind }>>;
 };

@@ -65,7 +65,7 @@ import { atomicWriteCost, AUTH_TIMES, txnCost } from "./write_cost.ts";
 
 const COMPACTION: Permission = { kind: "right", right: "compaction" };
 
-/** The row of each kind of command. */
+/** For each kind of command: how it is encoded, authorized, estimated and applied. */
 export const COMMANDS: CommandRows<Command> = {
   commit: {
     tag: 1,
@@ -213,7 +213,8 @@ export const COMMANDS: CommandRows<Command> = {
   },
   set_version: {
     tag: 10,
-    // It begins the later versions. A node refuses older releases before it writes or sends it.
+    // This command is what raises the state to later versions, so it cannot require one. A node
+    // refuses peers of older releases before it writes or sends it.
     firstVersion: "first",
     partsVersion: null,
     sender: "leader",

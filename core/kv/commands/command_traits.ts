@@ -1,4 +1,4 @@
-// Reads the table of commands.
+// Looks up the properties of a command in the table of commands.
 
 import type { Permission } from "../auth/authorize.ts";
 import type { KvReader } from "../mvcc/range.ts";
@@ -11,12 +11,12 @@ import { UNIT_BYTES } from "./write_cost.ts";
 const ROWS_BY_TAG: (CommandRow<Command> | undefined)[] = [];
 for (const row of Object.values(COMMANDS)) ROWS_BY_TAG[row.tag] = row as CommandRow<Command>;
 
-/** Returns the row of a command's kind. */
+/** Returns the row of `COMMANDS` for a command's kind. */
 export function rowOf({ kind }: Command): CommandRow<Command> {
   return COMMANDS[kind] as CommandRow<Command>;
 }
 
-/** Returns the row with a tag, if there is one. */
+/** Returns the row of `COMMANDS` for a tag byte from the log, or undefined if the tag is unknown. */
 export function rowWithTag(tag: number): CommandRow<Command> | undefined {
   return ROWS_BY_TAG[tag];
 }
@@ -28,41 +28,55 @@ export function requiredStateVersion(command: Command): number {
 }
 
 /**
- * Returns the version that the state must have before a command of `version`. No `set_version` begins
- * version 2: its first command does, once the node has seen that the links to all members allow it.
+ * Returns the version that the state must have reached before a command introduced in `version` is
+ * allowed. That is `version` itself, except for version 2, to which no `set_version` raises the
+ * state. Its first command does that, once the node has seen that its links to all members allow
+ * it.
  */
 export function versionToAwait(version: number): number {
   return version === STATE_VERSIONS.extended ? STATE_VERSIONS.first : version;
 }
 
-/** Whether nodes propose a command by themselves. */
+/**
+ * Whether this is a maintenance command, which the leader proposes by itself and no client may
+ * send.
+ */
 export function isLeaderCommand(command: Command): command is LeaderCommand {
   return rowOf(command).sender === "leader";
 }
 
-/** Returns the permissions of a command. A transaction needs those of both branches. */
+/**
+ * Returns the permissions that a caller needs for a command. A transaction needs those of both
+ * branches.
+ */
 export function permissionsOf(command: Command): readonly Permission[] {
   return rowOf(command).permissions(command);
 }
 
 /**
- * Returns the most memory that a command adds. It is 0 for all that clients need to delete keys: sessions
- * and replies have a budget of their own, and the number of tokens is limited.
+ * Returns an upper bound of the memory that a command adds to the state. It is 0 for every command
+ * that a client needs in order to delete keys, so that a full store accepts them. Sessions and
+ * cached replies do not count because they have their own budget, nor tokens because their number
+ * is limited.
  */
 export function growthBytesOf(command: Command): number {
   return rowOf(command).growthBytes(command);
 }
 
 /**
- * Whether a node accepts a command when its disk is nearly full: the command frees space, or is needed
- * to. Leases can be renewed, since their keys would else be deleted because of a full disk. Sessions can
- * be opened, since clients need them to delete keys, and their number is limited. The same holds for tokens.
+ * Whether a node accepts a command when its disk is nearly full. It accepts those that free space,
+ * or are needed for that. Leases can be renewed, since otherwise a full disk would make their keys
+ * expire. Sessions can be opened and tokens changed, since clients need them to delete keys, and
+ * their number is limited.
  */
 export function isAllowedWhenFull(command: Command): boolean {
   return command.kind === "auth" || growthBytesOf(command) === 0;
 }
 
-/** Estimates the work of a command whose encoding has `sizeBytes`, in writes of one small key. */
+/**
+ * Estimates the work of replicating and applying a command whose encoding has `sizeBytes`. A cost
+ * of 1 is the write of one small key.
+ */
 export function writeCostOf(
   store: KvReader,
   command: Command,

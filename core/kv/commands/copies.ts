@@ -1,5 +1,6 @@
-// Recognizes copies of a command: they have the same request key, content and credential. Address and
-// request id may differ, since a client may retry at another node.
+// Recognizes duplicates of a command that a client has retried: they have the same request key,
+// content and credential. Address and request id may differ, since a client may retry at another
+// node.
 
 import { bytesEqual } from "../../bytes.ts";
 import { ByteReader } from "../../codec/byte_reader.ts";
@@ -9,7 +10,10 @@ import { splitCaller } from "../auth/caller.ts";
 import { readRequestKey, type RequestKey } from "./request_key.ts";
 import { type CommandResult, isCacheable } from "./result.ts";
 
-/** The copies of the store's commands. */
+/**
+ * Lets the leader recognize a retried command of the key-value store, so that the retry waits for
+ * the first one's result instead of being appended again.
+ */
 export const KV_COPIES: CommandCopies<CommandResult> = {
   hashOf(payload) {
     const once = requestKeyIn(payload);
@@ -33,7 +37,7 @@ export const KV_COPIES: CommandCopies<CommandResult> = {
 function requestKeyIn(payload: Uint8Array): RequestKey | undefined {
   try {
     const reader = new ByteReader(splitCaller(payload).encoded);
-    // Version and kind.
+    // Skips the version and the kind.
     reader.u8();
     reader.u8();
     return readRequestKey(reader).once;
@@ -44,5 +48,8 @@ function requestKeyIn(payload: Uint8Array): RequestKey | undefined {
 }
 
 const PRIME = 0x9e37_79b1;
-/** The largest integer that every engine keeps without an allocation. */
+/**
+ * Masks a hash to 30 bits: the largest integer that every JavaScript engine stores without a heap
+ * allocation.
+ */
 const HASH_MAX = 0x3fff_ffff;

@@ -25,7 +25,7 @@ export class KeySet {
     if (this.#size * 2 > this.#slots.length) this.#grow();
   }
 
-  /** Returns the keys, without order. */
+  /** Returns the keys, in no particular order. */
   keys(): Key[] {
     return this.#slots.filter((key) => key !== undefined);
   }
@@ -36,7 +36,10 @@ export class KeySet {
     for (const key of keys) this.#slots[this.#slotOf(key)] = key;
   }
 
-  /** Returns the slot of the key, or the free one for it. */
+  /**
+   * Returns the index of the slot that holds the key, or of the empty slot where it would be
+   * inserted.
+   */
   #slotOf(key: Key): number {
     const slots = this.#slots;
     const last = slots.length - 1;
@@ -50,7 +53,10 @@ function emptySlots(count: number): (Key | undefined)[] {
   return new Array<Key | undefined>(count).fill(undefined);
 }
 
-/** Returns the FNV-1a hash. Collisions on purpose cost little, since a transaction has few keys. */
+/**
+ * Returns the FNV-1a hash of a key. Deliberate collisions cost little, since a transaction has few
+ * keys.
+ */
 function hashOf(key: Key): number {
   let hash = 0x811c_9dc5;
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x0100_0193);

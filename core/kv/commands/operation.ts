@@ -19,7 +19,10 @@ import type { ValueEncoding } from "../records/record.ts";
 
 /** A transaction: comparisons and two branches of operations. */
 export interface TxnRequest {
-  /** The branch `operations` is executed if all are true. Default: none. */
+  /**
+   * The conditions. If all are true, `operations` is executed, and otherwise `otherwise`. Default:
+   * none.
+   */
   readonly compares?: readonly Compare[];
   /** Operations if the comparisons are true, in order. */
   readonly operations: readonly Operation[];
@@ -27,10 +30,13 @@ export interface TxnRequest {
   readonly otherwise?: readonly Operation[];
 }
 
-/** The compared property of each key in the range. `count` is the number of keys. */
+/**
+ * The property of each key that a comparison tests. `count` tests the number of keys in the range
+ * instead.
+ */
 export type CompareTarget = "value" | "version" | "create" | "mod" | "lease" | "count";
 
-/** The relation of the property to the operand. */
+/** A comparison operator, with the key's property on the left and the operand on the right. */
 export type Relation = "=" | "!=" | "<" | ">";
 
 /**
@@ -69,7 +75,10 @@ export interface PutOperation {
   readonly prevKv?: true;
   /** The lease to attach the key to. Default: none. */
   readonly lease?: number;
-  /** The time to live, in milliseconds, by a lease for this key alone. Excludes `lease`. */
+  /**
+   * The key's time to live, in milliseconds. The store creates a lease for this key alone. It
+   * cannot be combined with `lease`.
+   */
   readonly ttlMs?: number;
 }
 

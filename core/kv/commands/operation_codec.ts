@@ -229,7 +229,7 @@ const TARGETS = new EnumCodec<CompareTarget>({
   count: 6,
 });
 
-/** The relations' codes in commands. */
+/** The byte that stands for each comparison operator in an encoded command. */
 export const RELATIONS: EnumCodec<Relation> = new EnumCodec<Relation>({
   "=": 1,
   "!=": 2,
@@ -243,5 +243,5 @@ const FAULTS: Readonly<Record<TxnFault, string>> = {
   duplicate_key: "Transaction writes a key twice",
 };
 
-/** No optional fields. */
+/** A shared empty object, which is spread in place of an absent optional field. */
 const NONE = {};

@@ -108,7 +108,10 @@ export function writeResults(writer: ByteWriter, results: readonly OperationResu
   }
 }
 
-/** Reads the results of the transaction at `revision`. */
+/**
+ * Reads the results of a transaction's operations. `revision` is the transaction's revision, which
+ * is not encoded again as the `modRevision` of each write.
+ */
 export function readResults(
   reader: ByteReader,
   of: { readonly revision: number; readonly depth?: number },

@@ -1,5 +1,6 @@
-// The first version of the state that has each part of a command. An older release skips the whole
-// command for one part that it does not know. A new kind of part does not compile without a line here.
+// The first version of the state that supports each part of a command: each kind of operation,
+// comparison, mutation and access change. An older release skips the whole command if it does not
+// know one part. A new kind of part does not compile without a line here.
 
 import type { AuthChange } from "../auth/auth_change.ts";
 import { commonNameOf } from "../auth/certificate.ts";
@@ -64,7 +65,10 @@ const ETCD_COMPARE_TARGETS: Versions<EtcdCompare["target"]> = {
   lease: etcd,
 };
 
-/** All tables of parts, by name. */
+/**
+ * For each kind of operation, comparison, mutation and access change, the first version of the
+ * state that supports it.
+ */
 export const PART_VERSIONS: Readonly<Record<string, Versions<string>>> = {
   operation: OPERATIONS,
   compare: COMPARE_TARGETS,
@@ -74,7 +78,10 @@ export const PART_VERSIONS: Readonly<Record<string, Versions<string>>> = {
   etcdCompare: ETCD_COMPARE_TARGETS,
 };
 
-/** Returns the first version that has all comparisons and operations of a transaction. */
+/**
+ * Returns the first version of the state that supports all comparisons and operations of a
+ * transaction.
+ */
 export function txnVersionOf({ compares = [], operations, otherwise = [] }: TxnRequest): number {
   return Math.max(
     newestOf(compares, ({ target }) => COMPARE_TARGETS[target]),
@@ -88,7 +95,10 @@ function operationVersionOf(operation: Operation): number {
   return operation.kind === "commit" ? Math.max(version, txnVersionOf(operation)) : version;
 }
 
-/** Returns the first version that has all comparisons and operations of a transaction of etcd. */
+/**
+ * Returns the first version of the state that supports all comparisons and operations of an etcd
+ * transaction.
+ */
 export function etcdTxnVersionOf({ compares, operations, otherwise }: EtcdTxn): number {
   return Math.max(
     newestOf(compares, ({ target }) => ETCD_COMPARE_TARGETS[target]),
@@ -102,14 +112,18 @@ function etcdOperationVersionOf(operation: EtcdOperation): number {
   return operation.kind === "commit" ? Math.max(version, etcdTxnVersionOf(operation)) : version;
 }
 
-/** Returns the first version that has all mutations of a write of Deno KV. */
+/** Returns the first version of the state that supports all mutations of a Deno KV atomic write. */
 export function atomicWriteVersionOf({ mutations }: AtomicWriteRequest): number {
   return newestOf(mutations, ({ kind }) => MUTATIONS[kind]);
 }
 
-/** Returns the first version that has a change of settings, roles or tokens. */
+/**
+ * Returns the first version of the state that supports this change of access settings, roles or
+ * tokens.
+ */
 export function authChangeVersionOf(change: AuthChange): number {
-  // An older node would store the token of a certificate, and admit nobody by it.
+  // An older node would store a token that is bound to a client certificate, but would never
+  // authenticate anyone with it.
   const isBinding = change.kind === "create_token" && commonNameOf(change.token.hash) !== null;
   return isBinding ? etcd : AUTH_CHANGES[change.kind];
 }

@@ -1,5 +1,5 @@
-// Request keys. The store caches the result of a request under its key, so that a repetition has no
-// second effect.
+// Request keys. The store caches the result of a request under its key, so that a retry is not
+// executed a second time.
 //
 // ```text
 // once  u8: 0 none
@@ -11,11 +11,12 @@ import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";
 
-/** Identifies one request of a client, also when the client repeats it. */
+/** Identifies one request of a client, and stays the same when the client retries it. */
 export type RequestKey = SessionRef | IdempotencyKeyRef;
 
 /**
- * A request of a session (thesis §6.3). The store never executes it again, even if its result is gone.
+ * Identifies a request by its session and sequence number (thesis §6.3). The store never executes
+ * the request twice, even after it has dropped the cached result.
  */
 export interface SessionRef {
   /** The session's id. */
@@ -24,7 +25,10 @@ export interface SessionRef {
   readonly sequence: number;
 }
 
-/** An idempotency key that a client chose. The store cannot tell a new one from an expired one. */
+/**
+ * An idempotency key that a client chose. Once the key has expired, the store treats it as new and
+ * executes the request again.
+ */
 export interface IdempotencyKeyRef {
   /** The key: 1 to 255 visible ASCII characters. */
   readonly idempotencyKey: string;
@@ -35,7 +39,7 @@ export function isIdempotencyKey(text: string): boolean {
   return text.length <= LIMITS.idempotencyKeyBytesMax && VISIBLE_ASCII.test(text);
 }
 
-/** Writes a request key, or that there is none. */
+/** Writes a request key, or a zero byte if there is none. */
 export function writeRequestKey(writer: ByteWriter, once: RequestKey | undefined): void {
   if (once === undefined) return writer.u8(NONE);
   if ("idempotencyKey" in once) {
@@ -50,7 +54,7 @@ export function writeRequestKey(writer: ByteWriter, once: RequestKey | undefined
 /**
  * Reads what {@linkcode writeRequestKey} wrote.
  *
- * @throws {DecodeError} if there is no valid one
+ * @throws {DecodeError} if the next bytes are not a valid request key
  */
 export function readRequestKey(reader: ByteReader): { readonly once?: RequestKey } {
   switch (reader.u8()) {
@@ -72,7 +76,7 @@ export function readRequestKey(reader: ByteReader): { readonly once?: RequestKey
 /**
  * Reads an idempotency key.
  *
- * @throws {DecodeError} if there is no valid one
+ * @throws {DecodeError} if the next bytes are not a valid idempotency key
  */
 export function readIdempotencyKey(reader: ByteReader): string {
   const text = reader.byteString(LIMITS.idempotencyKeyBytesMax);

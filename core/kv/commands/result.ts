@@ -29,10 +29,13 @@ export type CommandResult =
   | LeaseAnswer
   | Refused;
 
-/** A result that the store caches: a repeated request gets it and takes no effect. */
+/**
+ * A result that the store caches, so that a retry of the request gets the same result without being
+ * executed.
+ */
 export type CacheableResult = TxnResponse | Compacted | LeaseAnswer | Refused;
 
-/** Field of results that may come from the cache. */
+/** The flag of a result that may come from the cache of replies instead of a new execution. */
 export interface Replayable {
   /** Present if this is the cached result of an earlier execution. */
   readonly replayed?: true;
@@ -70,7 +73,7 @@ export interface Compacted extends Replayable {
   readonly revision: number;
 }
 
-/** The result of the periodic command. */
+/** The result of any of the leader's own maintenance commands. */
 export interface Maintained {
   /** The kind of result. */
   readonly kind: "maintained";
@@ -85,7 +88,7 @@ export type LeaseAnswer = LeaseGranted | LeaseRevoked;
 export interface LeaseGranted extends Replayable {
   /** The kind of result. */
   readonly kind: "lease_granted" | "lease_renewed";
-  /** The id. */
+  /** The id of the lease. */
   readonly lease: number;
   /** The time to live from now on, in milliseconds. */
   readonly ttlMs: number;
@@ -97,7 +100,7 @@ export interface LeaseGranted extends Replayable {
 export interface LeaseRevoked extends Replayable {
   /** The kind of result. */
   readonly kind: "lease_revoked";
-  /** The id. */
+  /** The id of the lease. */
   readonly lease: number;
   /** The number of deleted keys. They are deleted at one revision. */
   readonly deleted: number;
@@ -111,7 +114,10 @@ export interface Refused extends Replayable {
   readonly kind: "refused";
   /** The reason of the failure. */
   readonly reason: RefusalReason;
-  /** With `compacted` the compact revision, with `future_revision` that of the store. */
+  /**
+   * For the reason `compacted`, the first readable revision. For `future_revision`, the store's
+   * current revision.
+   */
   readonly revision?: number;
 }
 
@@ -120,10 +126,10 @@ export interface Refused extends Replayable {
  * - `session_expired`: the session is unknown or expired, or the result of the sequence is no longer
  *   cached. The request may have taken effect earlier.
  * - `idempotency_key_reused`: the key belongs to another request.
- * - `malformed`: the payload is no command.
+ * - `malformed`: the payload is not a valid command.
  * - `compacted`: the revision is already compacted.
  * - `future_revision`: the revision is newer than the store's.
- * - `not_an_integer`: the value of an incremented key is no 64-bit integer.
+ * - `not_an_integer`: the value of an incremented key is not a 64-bit integer.
  * - `out_of_range`: the result of an increment is out of bounds.
  * - `range_too_large`: the transaction would delete, compare or return too much.
  * - `lease_not_found`: the lease does not exist or has expired.
@@ -152,9 +158,9 @@ export type RefusalReason =
   | "auth_full";
 
 /**
- * Whether the store caches this result for repetitions. It caches failures that depend on the state,
- * too. Else a late copy of the request could take effect after its client was told that nothing
- * happened.
+ * Whether the store caches this result for retries. Failures that depend on the state are cached
+ * too. Otherwise a delayed duplicate of the request could take effect after its client was told
+ * that nothing happened.
  */
 export function isCacheable(result: CommandResult): result is CacheableResult {
   switch (result.kind) {
@@ -186,13 +192,14 @@ function dependsOnState(reason: RefusalReason): boolean {
     case "lease_full":
     case "key_not_found":
       return true;
-    // The past does not come back.
+    // These reasons are permanent: a retry fails in the same way.
     case "compacted":
     case "malformed":
     case "session_expired":
     case "idempotency_key_reused":
       return false;
-    // These come before the cache, or from commands that have no request key.
+    // These are decided before the cache is consulted, or arise from commands that have no request
+    // key.
     case "unauthenticated":
     case "permission_denied":
     case "role_not_found":
@@ -263,7 +270,7 @@ export function writeResult(writer: ByteWriter, result: CommandResult): void {
 /**
  * Decodes a result.
  *
- * @throws {DecodeError} if `bytes` contain none
+ * @throws {DecodeError} if `bytes` are not a valid result
  */
 export function decodeResult(bytes: Uint8Array): CommandResult {
   const reader = new ByteReader(bytes);
@@ -282,7 +289,7 @@ function readCommitted(reader: ByteReader): TxnResponse {
 /**
  * Reads what {@linkcode writeResult} wrote.
  *
- * @throws {DecodeError} if there is no result
+ * @throws {DecodeError} if the next bytes are not a valid result
  */
 export function readResult(reader: ByteReader): CommandResult {
   const kind = reader.u8();

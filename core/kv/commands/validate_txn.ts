@@ -12,7 +12,10 @@ import type { KeyRange } from "../mvcc/range.ts";
 /** The rule that a transaction breaks. */
 export type TxnFault = "too_many_operations" | "nested_too_deep" | "duplicate_key";
 
-/** Returns the first rule that a transaction breaks, or null. */
+/**
+ * Checks a transaction's depth, its size, and that it writes no key twice. Returns the first
+ * violation, or null if it is valid.
+ */
 export function validateTxn(txn: TxnRequest): TxnFault | null {
   if (isSingle(txn)) return null;
   const { operations, compares, depth } = sizeOf(txn);
@@ -23,7 +26,10 @@ export function validateTxn(txn: TxnRequest): TxnFault | null {
   return duplicateKey(txn) === null ? null : "duplicate_key";
 }
 
-/** Returns the first rule that a transaction by etcd's rules breaks, or null. */
+/**
+ * Checks an etcd transaction's depth, its size, and that it writes no key twice, though deletions
+ * may overlap. Returns the first violation, or null if it is valid.
+ */
 export function validateEtcdTxn(txn: EtcdTxn): TxnFault | null {
   const { operations, compares, depth } = sizeOf(txn);
   if (depth > ETCD_LIMITS.depthMax) return "nested_too_deep";
@@ -70,7 +76,10 @@ function sizeOf({ compares = [], operations, otherwise = [] }: TxnRequest | Etcd
   return size;
 }
 
-/** The keys that may be written. The set finds duplicates without comparing all pairs. */
+/**
+ * The keys and deleted ranges that a branch of a transaction may write. The hash set finds
+ * duplicates without comparing all pairs.
+ */
 interface Writes {
   readonly keys: KeySet;
   readonly ranges: KeyRange[];
@@ -94,7 +103,10 @@ function writesOf(
 
 type Written = Omit<Writes, "duplicate">;
 
-/** Adds the keys of an operation. Returns one that was written already, or null. */
+/**
+ * Adds the keys that an operation writes to `writes`. Returns a key that was already written, or
+ * null.
+ */
 function addWrites(writes: Written, operation: Operation | EtcdOperation): Key | null {
   switch (operation.kind) {
     case "put":
@@ -107,7 +119,7 @@ function addWrites(writes: Written, operation: Operation | EtcdOperation): Key |
     case "range":
       return null;
     case "commit": {
-      // Only one of the two will be taken, so what they have in common is written once.
+      // Only one of the two branches will run, so a key that both write is not a duplicate.
       const taken = writesOf(operation.operations, writes);
       const other = writesOf(operation.otherwise ?? [], writes);
       const inside = taken.duplicate ?? other.duplicate;

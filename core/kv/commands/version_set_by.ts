@@ -3,10 +3,13 @@
 import type { StoredEntry } from "../../raft/entry.ts";
 import { encodeCommand } from "./command_codec.ts";
 
-/** The bytes of a `set_version` before its last one, which is the version. */
+/** The encoding of a `set_version` command without its last byte, which is the version. */
 const PREFIX = encodeCommand({ kind: "set_version", version: 0 }).slice(0, -1);
 
-/** Returns the version that an entry of the store sets; 0 if it sets none. */
+/**
+ * Returns the version of the state that a log entry sets if it is a `set_version` command, and
+ * otherwise 0.
+ */
 export function versionSetBy(entry: StoredEntry): number {
   if (entry.kind !== "command" || entry.payload.length !== PREFIX.length + 1) return 0;
   const { payload } = entry;

@@ -1,5 +1,6 @@
-// Estimates the work of replicating, applying and answering a command, by this node's state. The unit is
-// the write of one small key. An estimate only orders proposals, and never changes a result.
+// Estimates the work of replicating, applying and responding to a command, from this node's current
+// state. The unit is the write of one small key. An estimate only orders proposals, and never
+// changes a result.
 
 import { ETCD_LIMITS } from "../etcd/limits.ts";
 import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
@@ -8,17 +9,26 @@ import { type Key, keyAfter, prefixEnd } from "../records/key.ts";
 import type { AtomicWriteRequest } from "./atomic_write.ts";
 import type { Operation, TxnRequest } from "./operation.ts";
 
-/** The bytes that take as long to copy, check and write as one key. */
+/**
+ * The number of bytes that count as one unit of cost: copying, checking and writing them takes as
+ * long as writing one small key.
+ */
 export const UNIT_BYTES = 512;
-/** The cost of a key that gets a lease of its own. */
+/**
+ * The cost of writing a key with a time to live, which also creates a lease for it. A plain write
+ * costs 1.
+ */
 const EXPIRING_KEY = 3;
-/** The cost of a key that is only compared. */
+/** The cost of a key that is only compared. A plain write costs 1. */
 const COMPARED_KEY = 0.25;
-/** The factor for bytes that are returned: the node escapes and encodes them. */
+/** Cost multiplier for the bytes of a response, which the node must escape and encode. */
 const RETURNED_TIMES = 3;
-/** The factor for the bytes of a role, which every node decodes to text and audits. */
+/**
+ * Cost multiplier for the bytes of an `auth` command, since every node decodes a role to text and
+ * audits it.
+ */
 export const AUTH_TIMES = 8;
-/** The records by which the size of a range is estimated. */
+/** The number of records that are sampled to estimate the size of each record in a range. */
 const SAMPLE_RECORDS = 4;
 
 /** Returns the cost of the checks and mutations of a write of Deno KV. */
@@ -35,7 +45,7 @@ export function atomicWriteCost(
   return cost;
 }
 
-/** Returns the cost of the comparisons of a transaction, and of its dearer branch. */
+/** Returns the cost of the comparisons of a transaction, plus that of its more expensive branch. */
 export function txnCost(
   store: KvReader,
   { compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn,
@@ -83,7 +93,10 @@ function operationCost(store: KvReader, operation: Operation | EtcdOperation): n
   }
 }
 
-/** The store refuses a command that has more keys in a range, without visiting them. */
+/**
+ * Estimates the number of keys that a command visits in a range. It is capped, because the store
+ * refuses a command with a larger range without visiting the keys.
+ */
 function keysIn(store: KvReader, range: KeyRange): number {
   if (isOneKey(range)) return 1;
   return 1 + Math.min(store.count(range), ETCD_LIMITS.deletedKeysMax);

@@ -1,4 +1,5 @@
-// Chooses the branches of a transaction by etcd's rules: all of them before its first operation.
+// Chooses the branches of a transaction by etcd's rules: all comparisons, nested ones too, are
+// evaluated before the first operation runs.
 
 import { compareBytes, isRelated } from "../apply/compare.ts";
 import type { NestedResult, OperationResult } from "../commands/operation_result.ts";
@@ -9,18 +10,24 @@ import { type EtcdReader, pagesOf, type Steps } from "./pages.ts";
 import { readEtcdRange, unreadableReason } from "./range.ts";
 import type { EtcdCompare, EtcdOperation, EtcdTxn, NestedEtcdTxn } from "./txn.ts";
 
-/** An operation that is no transaction. */
+/** An operation of an etcd transaction other than a nested transaction. */
 export type PlainOperation = Exclude<EtcdOperation, NestedEtcdTxn>;
 
-/** The branches that a transaction takes. */
+/**
+ * The outcome of evaluating an etcd transaction's comparisons, including nested ones: the
+ * operations to run.
+ */
 export interface ChosenBranches {
-  /** Their operations, in order. */
+  /** The operations of all chosen branches, flattened in the order of execution. */
   readonly operations: readonly PlainOperation[];
-  /** Returns the result of the transaction, given those of the operations. */
+  /** Builds the transaction's nested result from the results of `operations`. */
   readonly resultOf: (results: readonly OperationResult[]) => NestedResult;
 }
 
-/** A chosen branch. Each operation is its position among all chosen ones. */
+/**
+ * A chosen branch of a transaction. Each part is a nested branch, or the index of an operation in
+ * the flattened list.
+ */
 interface Branch {
   readonly succeeded: boolean;
   readonly parts: readonly (Branch | number)[];
@@ -34,9 +41,10 @@ export function* chooseBranches(reader: EtcdReader, txn: EtcdTxn): Steps<ChosenB
 }
 
 /**
- * Executes a transaction that writes nothing. The values are views of the store's memory.
+ * Executes a read-only etcd transaction, in steps. The returned values are views of the store's
+ * memory.
  *
- * @param readRange Reads each of its ranges.
+ * @param readRange The function that reads each range of the transaction.
  */
 export function* readEtcdBranches(
   reader: EtcdReader,

@@ -1,5 +1,5 @@
-// The commands of etcd's API, and their encoding after the kind. None has a request key, since etcd's
-// clients send no write twice.
+// The commands of etcd's API, and their encoding after the kind. None has a request key, since etcd
+// clients never send a write twice.
 //
 // ```text
 // etcd_txn          branches (txn_codec.ts)
@@ -10,7 +10,7 @@
 
 import type { EtcdTxn } from "./txn.ts";
 
-/** A command of version 4 of the state. */
+/** A command for the etcd API. These need version 4 of the state. */
 export type EtcdCommand =
   | EtcdTxnCommand
   | EtcdLeaseGrantCommand
@@ -23,7 +23,10 @@ export interface EtcdTxnCommand extends EtcdTxn {
   readonly kind: "etcd_txn";
 }
 
-/** Grants a lease with etcd's range of ids and times. */
+/**
+ * Grants a lease for the etcd API, which allows any 64-bit id and a longer time to live than the
+ * native API.
+ */
 export interface EtcdLeaseGrantCommand {
   /** The kind of command. */
   readonly kind: "etcd_lease_grant";
@@ -31,7 +34,7 @@ export interface EtcdLeaseGrantCommand {
   readonly lease: number;
   /** The time to live, in milliseconds. */
   readonly ttlMs: number;
-  /** etcd's id of the lease, if it differs. */
+  /** The id by which etcd clients know the lease, if that differs from `lease`. */
   readonly alias?: bigint;
 }
 
@@ -44,8 +47,8 @@ export interface EtcdCompactCommand {
 }
 
 /**
- * Raises the revision of the store and compacts all before it, so that revisions continue above those of
- * another store. It does nothing if the store has reached that revision.
+ * Raises the revision of the store and compacts all earlier history, so that its revisions can
+ * continue above those of another store. It does nothing if the store has reached that revision.
  */
 export interface RaiseRevisionCommand {
   /** The kind of command. */

@@ -1,5 +1,6 @@
-// Compaction by etcd's rules. etcd keeps the events of its compact revision, and the store needs the
-// revision before for them. So the store compacts to that one, and records the revision that was asked for.
+// Compaction by etcd's rules. etcd keeps the events of the revision that it compacts to, and this
+// store needs the previous revision to compute them. So it compacts to one revision less than was
+// asked for, and records the requested one in `etcdCompactRevision`.
 
 import { compact, raiseResumeFloor } from "../apply/compaction.ts";
 import type { CommandResult } from "../commands/result.ts";

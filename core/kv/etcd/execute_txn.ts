@@ -15,7 +15,10 @@ import type { EtcdReader, Steps } from "./pages.ts";
 import { readEtcdRange, unreadableReason } from "./range.ts";
 import type { EtcdPut, EtcdRange, EtcdTxn } from "./txn.ts";
 
-/** Executes a transaction. It takes the next revision if it changes a key. A failed one changes nothing. */
+/**
+ * Executes a transaction. The revision advances only if a key changes. A failed one changes
+ * nothing.
+ */
 export function executeEtcdTxn(state: KvState, txn: EtcdTxn): TxnResponse | RefusalReason {
   const { revision } = state;
   const writes = new RevisionWrites(state);
@@ -30,7 +33,10 @@ export function executeEtcdTxn(state: KvState, txn: EtcdTxn): TxnResponse | Refu
 
 const TOO_LARGE = "range_too_large";
 
-/** A transaction during its execution, with what it has used of the limits. */
+/**
+ * An etcd transaction that is being executed. It counts work, deleted keys and response size
+ * against `ETCD_LIMITS`.
+ */
 class Execution implements EtcdReader {
   readonly #state: KvState;
   readonly #writes: RevisionWrites;
@@ -66,7 +72,8 @@ class Execution implements EtcdReader {
     const { operations } = chosen;
     const refusal = this.#refusalOf(operations);
     if (refusal !== null) return refusal;
-    // The history gets the versions that this transaction replaces only at its end.
+    // Ranges at an explicit revision are read before any write, because the versions that this
+    // transaction replaces enter the history only at its end.
     const past = operations.map((operation) =>
       operation.kind === "range" && operation.revision !== 0 ? this.#read(operation) : null
     );
@@ -94,7 +101,10 @@ class Execution implements EtcdReader {
     return TOO_LARGE;
   }
 
-  /** Returns the first failure in etcd's order: that of any put, then that of any range. */
+  /**
+   * Returns why the operations must be refused, or null. As in etcd, all puts are checked before
+   * any range.
+   */
   #refusalOf(operations: readonly PlainOperation[]): RefusalReason | null {
     const { records, leases } = this.#state;
     for (const put of operations) {
@@ -104,7 +114,7 @@ class Execution implements EtcdReader {
       if (put.lease === NO_LEASE) continue;
       const lease = leases.get(put.lease);
       if (lease === undefined) return "lease_not_found";
-      // The lease of one key cannot be joined by another.
+      // An implicit lease belongs to one key, so no other key may be attached to it.
       if (lease.isImplicit && records.get(put.key)?.lease !== lease.id) return "lease_not_found";
     }
     for (const range of operations) {

@@ -1,20 +1,28 @@
-// etcd's ids of leases, which have 64 bits and a sign. The store's ids are positive safe integers. A lease
-// with any other id of etcd has that as its alias, and an id of the store that follows from it.
+// Maps etcd's lease ids, which are signed 64-bit integers, to the store's, which are positive safe
+// integers. If an etcd id does not fit, the lease keeps it as its alias, and the store's id is a
+// hash of it.
 
-/** An integer of 64 bits. It is a number whenever that is a safe integer. */
+/** A signed 64-bit integer: a `number` if it is a safe integer, and otherwise a `bigint`. */
 export type Int64 = number | bigint;
 
-/** The smallest id that {@linkcode leaseIdOf} derives from an alias. */
+/**
+ * The smallest lease id that {@linkcode leaseIdOf} can derive by hashing an etcd id that the store
+ * cannot use directly.
+ */
 export const ALIASED_ID_MIN: number = 2 ** 52;
 
-/** Returns the alias for an id of etcd, or undefined if the store can use the id itself. */
+/**
+ * Returns an etcd lease id as a bigint alias if it is negative or not a safe integer. Returns
+ * undefined if the store can use the id directly.
+ */
 export function leaseAliasOf(etcdId: Int64): bigint | undefined {
   return typeof etcdId === "number" && etcdId >= 0 ? undefined : BigInt(etcdId);
 }
 
 /**
- * Returns the store's id for an id of etcd. Two aliases have the same one with a probability of 1 in
- * 2^52: the later grant then fails, as if its id were in use.
+ * Returns the store's lease id for an etcd lease id: the id itself if possible, and otherwise a
+ * hash of it. Two hashes collide with a probability of 1 in 2^52. The later grant then fails, as if
+ * its id were in use.
  */
 export function leaseIdOf(etcdId: Int64): number {
   const alias = leaseAliasOf(etcdId);
@@ -23,12 +31,15 @@ export function leaseIdOf(etcdId: Int64): number {
   return ALIASED_ID_MIN + Number(BigInt.asUintN(64, alias * 0x9e37_79b9_7f4a_7c15n) >> 12n);
 }
 
-/** Returns etcd's id of a lease, or 0 for none. */
+/**
+ * Returns the id by which etcd clients know a lease: its alias if it has one, otherwise the store's
+ * id, and 0 for no lease.
+ */
 export function etcdLeaseIdOf(id: number | undefined, alias: bigint | undefined): Int64 {
   return alias === undefined ? id ?? 0 : toInt64(alias);
 }
 
-/** Returns an integer as a number, if that is safe. */
+/** Converts a bigint to a number if it is a safe integer, and otherwise returns it unchanged. */
 export function toInt64(integer: bigint): Int64 {
   const number = Number(integer);
   return Number.isSafeInteger(number) ? number : integer;

@@ -1,4 +1,5 @@
-// The limits of the commands of etcd's API. They act at apply, so they never change.
+// The limits of the commands of etcd's API. They are enforced while entries are applied, so they
+// must never change: old entries would replay differently.
 
 import { invariant } from "../../assert.ts";
 import { LIMITS } from "../../limits.ts";
@@ -9,17 +10,26 @@ export const ETCD_LIMITS: {
   readonly valueBytesMax: number;
   /** Most operations and comparisons of a transaction, with all nested ones. */
   readonly operationsMax: number;
-  /** Deepest nesting of transactions; 1 allows none. */
+  /** Maximum nesting depth of a transaction. One without nested transactions has depth 1. */
   readonly depthMax: number;
-  /** Most keys that one revision deletes: by the ranges of a transaction, or with a lease. */
+  /**
+   * Maximum number of keys that one revision deletes, through the ranges of a transaction or by
+   * ending a lease.
+   */
   readonly deletedKeysMax: number;
-  /** Most bytes of those keys. */
+  /** Maximum total size of the keys that one revision deletes. */
   readonly deletedKeyBytesMax: number;
-  /** Most work of the reads of a transaction that writes. The unit is the visit of one key. */
+  /**
+   * Maximum work for the reads within a transaction that also writes. One unit is the visit of one
+   * key.
+   */
   readonly workMax: number;
   /** Most bytes in the response to a transaction that writes. */
   readonly responseBytesMax: number;
-  /** The bytes that each record counts in that response, besides its key and value. */
+  /**
+   * The overhead that each returned record counts towards `responseBytesMax`, besides its key and
+   * value.
+   */
   readonly recordBytes: number;
   /** Longest time to live of a lease in milliseconds. */
   readonly leaseTtlMsMax: number;
@@ -35,7 +45,10 @@ export const ETCD_LIMITS: {
   leaseTtlMsMax: 9_000_000_000_000,
 };
 
-/** The bytes of values that take as long to compare or copy as the visit of one key. */
+/**
+ * The number of value bytes that count as one unit of work: comparing or copying them takes as long
+ * as visiting one key.
+ */
 export const WORK_UNIT_BYTES = 256;
 
 invariant(

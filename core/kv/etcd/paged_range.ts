@@ -6,26 +6,37 @@ import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
 import { passes, readEtcdRange } from "./range.ts";
 import type { EtcdRange } from "./txn.ts";
 
-/** The records of a long range that stay in memory while its client reads. */
+/**
+ * The page size of a long range that is streamed in key order. So many records stay in memory while
+ * the client reads.
+ */
 const HELD_KEYS = 256;
 
-/** The result of a range. A long one has `pages` in place of its `records`. */
+/**
+ * The result of an etcd range read. If the range is long, `records` is empty, and `pages` reads the
+ * records on demand.
+ */
 export interface PagedRangeResult extends RangeResult {
   readonly pages?: RecordPages;
 }
 
-/** The records of a long range. */
+/** Reads the records of a long range on demand, page by page. */
 export interface RecordPages {
-  /** Reads them from the start, a page in each step. A page may be empty. */
+  /** Returns the records from the start of the range, one page per iteration. A page may be empty. */
   readonly read: () => Iterable<readonly KvRecord[]>;
-  /** The number of records that are in memory meanwhile: a page, or all that must be sorted. */
+  /**
+   * How many records are in memory while the range is read: one page, or all results if they must
+   * be sorted.
+   */
   readonly heldCount: number;
 }
 
 /**
- * Returns a function that reads a range of an unchanging state.
+ * Returns a function that reads the etcd ranges of one request, with few records in memory. The
+ * state must not change while the results are read.
  *
- * @param recordsMax The number of records that its results hold together. Longer ranges get `pages`.
+ * @param recordsMax How many records all of its results may hold together. A range that would
+ *   exceed this gets `pages` instead.
  */
 export function pagingReader(
   recordsMax: number,
@@ -51,7 +62,10 @@ export function pagingReader(
   };
 }
 
-/** Whether more records than the limit pass the filter. The range has more keys than that. */
+/**
+ * Whether more than `range.limit` records pass the range's filter. The caller has checked that the
+ * range has more keys than that.
+ */
 function* exceedsLimit(reader: EtcdReader, range: EtcdRange): Steps<boolean> {
   if (range.filter === null) return true;
   let count = 0;
@@ -81,7 +95,10 @@ function* pagesByKey(reader: EtcdReader, range: EtcdRange): Generator<readonly K
   }
 }
 
-/** Sorts the ranges of one request. It keeps only the last result, which an encoder reads twice. */
+/**
+ * Sorts the records of a request's ranges. It caches only the last sorted range, because the
+ * response encoder reads each range twice.
+ */
 class Sorter {
   #last: { readonly range: EtcdRange; readonly records: readonly KvRecord[] } | null = null;
 

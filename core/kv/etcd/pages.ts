@@ -1,5 +1,6 @@
-// Reads of any size, in steps. Each is a generator that yields its work, in visits of a key. A node pauses
-// between the steps, and the state machine counts them against a limit.
+// Reads ranges of any size, in steps. A read is a generator that yields the work of each step,
+// where one unit is the visit of one key. A node pauses between the steps, and the state machine
+// counts their work against a limit.
 
 import { isOneKey, type KvReader, type RangeRequest } from "../mvcc/range.ts";
 import type { Key } from "../records/key.ts";
@@ -7,35 +8,39 @@ import type { KvRecord } from "../records/record.ts";
 
 export type { Steps } from "../../steps.ts";
 
-/** A state that does not change while it is read. */
+/** Read access to the store for the etcd API. The state must not change during a read. */
 export interface EtcdReader extends Pick<KvReader, "revision" | "range" | "count"> {
   /** The first revision that etcd's clients may read, or 0. */
   readonly compactRevision: number;
-  /** Returns the keys that a revision changed, or null once it is compacted. It makes counting faster. */
+  /**
+   * Returns the keys that a revision changed, or null once it is compacted. If present, it speeds
+   * up counting the keys at a past revision.
+   */
   readonly keysAt?: (revision: number) => readonly Key[] | null;
 }
 
 /** The most keys that the store visits for one page. */
 export const PAGE_KEYS = 1_024;
 
-/** A part of a range. */
+/** One page of the records of a range. */
 export interface Page {
   /** The records. Their values are views of the store's memory. */
   readonly records: readonly KvRecord[];
-  /** The work of reading them. */
+  /** The work of reading this page, where one unit is the visit of one key. */
   readonly work: number;
   /** Whether the range ends here. */
   readonly isLast: boolean;
 }
 
-/** Returns the first `limit` records of a range. */
+/** Yields the first `limit` records of a range, page by page. */
 export function* pagesOf(
   reader: EtcdReader,
   request: Omit<RangeRequest, "after" | "asViews" | "bytesMax">,
   { pageKeys = PAGE_KEYS }: { readonly pageKeys?: number } = {},
 ): Generator<Page, undefined> {
   const { start, end, revision = reader.revision, descending = false, keysOnly = false } = request;
-  // A page of the past also visits keys that did not exist then.
+  // A read at a past revision also visits keys that did not exist then, so a page counts as full
+  // work.
   const mayHaveGaps = revision < reader.revision && !isOneKey(request);
   let left = request.limit;
   const limit = Math.min(left, pageKeys);
@@ -49,5 +54,5 @@ export function* pagesOf(
   }
 }
 
-/** A view costs the same whatever its size. */
+/** Pages need no byte limit: their values are views, whose cost does not depend on their size. */
 const bytesMax = Infinity;

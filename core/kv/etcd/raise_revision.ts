@@ -5,13 +5,17 @@ import type { CommandResult, RefusalReason } from "../commands/result.ts";
 import type { KvState } from "../state.ts";
 import { ETCD_LIMITS } from "./limits.ts";
 
-/** Drops the whole history at once, since sweeping would visit each skipped revision. */
+/**
+ * Raises the store's revision, unless it is already that high. The whole history is freed at once,
+ * since the incremental sweep would have to visit every skipped revision.
+ */
 export function raiseRevision(state: KvState, revision: number): CommandResult | RefusalReason {
   if (revision > state.revision) {
     const steps = state.changes.size + state.revision - state.sweptRevision;
     if (steps > ETCD_LIMITS.workMax) return "range_too_large";
     compact(state, state.revision);
-    // The sweep then spends no time on the table of deletions.
+    // Raising the floor first keeps the sweep from recording deletions that would be discarded
+    // anyway.
     raiseResumeFloor(state);
     sweep(state, Infinity);
     state.revision = state.sweptRevision = revision;

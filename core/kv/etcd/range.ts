@@ -8,10 +8,13 @@ import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
 import { SortedRecords } from "./sorted_records.ts";
 import type { EtcdRange, RevisionFilter } from "./txn.ts";
 
-/** The keys that are counted in the time of one visit. */
+/** Counting this many keys is one unit of work, since it takes as long as visiting one key. */
 const COUNTED_KEYS = 64;
 
-/** Returns the reason why a revision cannot be read, or null. 0 is the present one. */
+/**
+ * Returns why a revision cannot be read (it is compacted or in the future), or null if it can.
+ * Revision 0 means the current one.
+ */
 export function unreadableReason(
   reader: Pick<EtcdReader, "revision" | "compactRevision">,
   revision: number,
@@ -62,7 +65,7 @@ export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<Rang
   return { kind: "range", records, count, more, keysOnly };
 }
 
-/** Returns the test of a filter. */
+/** Returns a predicate that tells whether a record's revisions are within the bounds of a filter. */
 export function passes(
   { modMin, modMax, createMin, createMax }: RevisionFilter,
 ): (record: KvRecord) => boolean {
@@ -82,7 +85,8 @@ function* countAt(reader: EtcdReader, keys: KeysAt): Steps<number> {
   let count = reader.count(keys);
   yield count / COUNTED_KEYS;
   if (revision === reader.revision) return count;
-  // The pages of a list are at a recent revision, after which few of its keys have changed.
+  // Clients usually page through a list at a recent revision, since which few keys have changed. It
+  // is then cheaper to correct the current count for those keys.
   const changed = reader.revision - revision <= count ? yield* changedSince(reader, keys) : null;
   if (changed === null) return yield* countByPages(reader, keys);
   for (const start of changed) {

@@ -6,27 +6,32 @@ import { WORK_UNIT_BYTES } from "./limits.ts";
 import { PAGE_KEYS, type Steps } from "./pages.ts";
 import type { EtcdRange } from "./txn.ts";
 
-/** The work of comparing two numbers, in visits of a key. */
+/** The work of one comparison while sorting, as a fraction of the visit of one key. */
 const COMPARISON = 1 / 16;
 
 const FIELDS = { version: "version", create: "createRevision", mod: "modRevision" } as const;
 
-/** Sorted records, and the number of those that were merged into them. */
+/**
+ * A sorted run of the merge sort. `weight` is the number of records that went into it, including
+ * those dropped by the limit.
+ */
 interface Run {
   readonly records: KvRecord[];
   readonly weight: number;
 }
 
-/** The first records of an order. */
+/**
+ * Sorts records incrementally by version, revision or value, and keeps only the first `limit` of
+ * them.
+ */
 export class SortedRecords {
   readonly #field: keyof typeof FIELDS | "value";
   readonly #sign: number;
   readonly #limit: number;
-  /** The largest is first. */
+  /** The sorted runs that are not merged yet, largest first. */
   readonly #runs: Run[] = [];
   #work = 0;
 
-  /** Begins without records. */
   constructor(
     target: Exclude<EtcdRange["sortTarget"], "key">,
     { descending, limit }: { readonly descending: boolean; readonly limit: number },
@@ -36,7 +41,7 @@ export class SortedRecords {
     this.#limit = limit;
   }
 
-  /** Adds records. Each comes after the equal ones that were added before it. */
+  /** Adds records. The sort is stable: equal records stay in the order in which they were added. */
   *add(records: readonly KvRecord[]): Steps<void> {
     const runs = this.#runs;
     for (const record of records) {

@@ -1,7 +1,7 @@
 // Transactions by etcd's rules. They differ from the store's own in these points:
 //
 // - All comparisons, nested ones too, see the state before the transaction.
-// - A transaction that changes nothing takes no revision.
+// - A transaction that changes nothing does not advance the revision.
 // - Deletions may overlap.
 // - A range may be unlimited, sorted, filtered, and of a past revision.
 
@@ -11,9 +11,9 @@ import type { Key } from "../records/key.ts";
 import type { ValueEncoding } from "../records/record.ts";
 import type { Int64 } from "./lease_id.ts";
 
-/** Comparisons and two branches of operations. */
+/** An etcd transaction: comparisons, and two branches of operations. */
 export interface EtcdTxn {
-  /** The branch `operations` is executed if all are true. */
+  /** The conditions. If all are true, `operations` is executed, and otherwise `otherwise`. */
   readonly compares: readonly EtcdCompare[];
   /** Operations if the comparisons are true, in order. */
   readonly operations: readonly EtcdOperation[];
@@ -22,8 +22,9 @@ export interface EtcdTxn {
 }
 
 /**
- * A comparison. For a range, it must be true for every key. An empty range compares like one key whose
- * numbers are all 0, and a comparison of its value is false. `lease` is etcd's id.
+ * A comparison. For a range, it must be true for every key. An empty range compares like one key
+ * whose numbers are all 0, and a comparison of its value is false. The target `lease` compares the
+ * lease id that etcd clients know.
  */
 export type EtcdCompare =
   & KeyRange
@@ -50,9 +51,9 @@ export interface EtcdPut {
   readonly prevKv: boolean;
   /** The store's id of the lease to attach the key to, or 0. */
   readonly lease: number;
-  /** Whether the key keeps its value. It must exist. */
+  /** Whether the key keeps its current value. If so, the key must exist. */
   readonly ignoreValue: boolean;
-  /** Whether the key keeps its lease. It must exist. */
+  /** Whether the key keeps its current lease. If so, the key must exist. */
   readonly ignoreLease: boolean;
 }
 
@@ -66,13 +67,19 @@ export interface EtcdRange extends KeyRange {
   readonly limit: number;
   /** The property by which the records are sorted. Equal ones are in the order of their keys. */
   readonly sortTarget: "key" | "version" | "create" | "mod" | "value";
-  /** The direction. With `none` and no filter, etcd sorts only the first `limit` + 1 keys, upwards. */
+  /**
+   * The sort direction. With `none` and no filter, only the first `limit` + 1 keys are sorted, in
+   * ascending order, as in etcd.
+   */
   readonly sortOrder: "none" | "ascend" | "descend";
   /** Whether to return empty values. */
   readonly keysOnly: boolean;
   /** Whether to return only the number of keys. */
   readonly countOnly: boolean;
-  /** The revisions that returned records must have, or null. The number of keys ignores them. */
+  /**
+   * Bounds on the revisions of the returned records, or null for none. The result's `count` ignores
+   * this filter.
+   */
   readonly filter: RevisionFilter | null;
 }
 

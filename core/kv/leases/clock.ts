@@ -2,8 +2,9 @@
 // use it.
 //
 // The clocks of two leaders may differ by hours, so only differences within a term count. The time
-// between the last entry of a term and the first one of the next does not. A lease may live that much
-// longer, but a leader whose clock is wrong can neither expire it early nor keep it alive.
+// between the last entry of a term and the first one of the next does not count. So a lease may
+// live that much longer, but a leader whose clock is wrong can neither expire it early nor keep it
+// alive.
 //
 // Tokens and the audit need the date. The command `set_time` sets it by the clocks of a quorum, and
 // replicated time advances it.
@@ -19,17 +20,26 @@ import type { ByteWriter } from "../../codec/byte_writer.ts";
 import type { LeaderTime } from "../../replica/state_machine.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 
-/** The difference from the clocks of a quorum at which the leader sets the date again. */
+/** How far the store's date may drift from the clocks of a quorum before the leader sets it again. */
 const DRIFT_MS_MAX = 2_000;
 
-/** The difference from the date up to which a leader's timestamps count as right. */
+/**
+ * A leader's timestamp is used as the date if it is within this distance of the date that a
+ * quorum's clocks imply.
+ */
 const TRUST_MS = 3_000;
 
-/** A clock that never goes back and is equal on all replicas. */
+/**
+ * A clock that advances with the timestamps of log entries. It never goes back, and is equal on all
+ * replicas.
+ */
 export class ReplicatedClock {
   #nowMs = 0;
   #last: LeaderTime = { term: 0, timeMs: 0 };
-  /** The last time of a quorum, and the replicated time of its entry. */
+  /**
+   * The date from the last `set_time` command, and the replicated time at which that was applied.
+   * Null before the first one.
+   */
   #set: { readonly dateMs: number; readonly atMs: number } | null = null;
 
   /** The time in milliseconds, roughly since 1970 by the clock of the first leader. */
@@ -43,8 +53,9 @@ export class ReplicatedClock {
   }
 
   /**
-   * The date of the last entry, in milliseconds since 1970. It is the leader's timestamp, which is the
-   * more exact, unless the clocks of a quorum contradict that.
+   * The date of the last entry, in milliseconds since 1970. It is the leader's timestamp, which is
+   * more precise, unless that is more than `TRUST_MS` from the date that the last `set_time`
+   * implies.
    */
   get dateMs(): number {
     const { timeMs } = this.#last;
@@ -52,12 +63,18 @@ export class ReplicatedClock {
     return Math.abs(timeMs - dateMs) <= TRUST_MS ? timeMs : dateMs;
   }
 
-  /** Sets the date of the last entry. */
+  /**
+   * Records a quorum's time as the date of the last applied entry. Later dates are extrapolated
+   * from it.
+   */
   set(dateMs: number): void {
     this.#set = { dateMs, atMs: this.#nowMs };
   }
 
-  /** Whether the date is set, and near the time of a quorum. */
+  /**
+   * Whether the date has been set, and at `now` would be within `DRIFT_MS_MAX` of `timeMs`, the
+   * time of a quorum's clocks.
+   */
   agreesWith(timeMs: number, now: LeaderTime): boolean {
     return Math.abs((this.#dateAt(this.at(now)) ?? Infinity) - timeMs) <= DRIFT_MS_MAX;
   }

@@ -1,5 +1,6 @@
 // Leases: keys with a time to live that clients renew. Leases use replicated time, so their expiry
-// depends on the log alone. A key of Deno KV has a lease with a deadline instead: it expires at a date.
+// depends on the log alone. An expiring key of Deno KV has a lease with a deadline instead, which
+// expires at a fixed date.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
@@ -15,25 +16,34 @@ export interface Lease {
   readonly id: number;
   /** The time to live after the grant or a renewal, in milliseconds. */
   readonly ttlMs: number;
-  /** The replicated time at which it expires, or the date of its deadline. */
+  /** When the lease expires: in replicated time, or as a date if it has a `deadlineRevision`. */
   readonly expiresMs: number;
-  /** Whether it exists for one key, with which it is deleted. */
+  /**
+   * Whether the store created the lease for a single key with a time to live. Such a lease is
+   * deleted with its key.
+   */
   readonly isImplicit: boolean;
-  /** The revision that set its deadline, if it has one. */
+  /**
+   * Present if the lease expires at a fixed date (a deadline): the revision of the write that set
+   * it.
+   */
   readonly deadlineRevision?: number;
-  /** Its id for etcd's clients, if that is no id of the store. */
+  /**
+   * The id by which etcd clients know the lease, if that is negative or too large to be used as
+   * `id`.
+   */
   readonly alias?: bigint;
 }
 
 /** Read access to the leases or a view of them. */
 export interface LeaseReader {
-  /** The number of items. */
+  /** The number of leases. */
   readonly size: number;
   /** Returns the lease with this id, or undefined. */
   get(id: number): Lease | undefined;
-  /** The attached keys, in order. */
+  /** Returns the keys that are attached to a lease, in order. */
   keysOf(id: number): Key[];
-  /** Ids greater than `after`, in order, at most `limit` of them. */
+  /** Returns at most `limit` lease ids greater than `after`, in order. */
   ids(after: number, limit: number): number[];
 }
 
@@ -43,15 +53,18 @@ export class LeaseTable implements LeaseReader {
   readonly #byExpiry = new Tree<Lease>();
   readonly #byDeadline = new Tree<Lease>();
   readonly #keys = new Tree<Key>();
-  /** The size of the keys of each lease that clients have granted. */
+  /** The size of the keys of each lease that a client was granted, by id. */
   readonly #keyBytes = new Map<number, number>();
 
-  /** The number of items. */
+  /** The number of leases. */
   get size(): number {
     return this.#byId.size;
   }
 
-  /** The memory of the leases and their keys. An attached key is both a part of its place and the value. */
+  /**
+   * The memory of the leases and their keys. Attached keys count twice: each is both part of its
+   * index key and the value in `#keys`.
+   */
   get memoryBytes(): number {
     return this.#byId.memoryBytes + this.#byExpiry.memoryBytes + this.#byDeadline.memoryBytes +
       2 * this.#keys.memoryBytes + this.size * OVERHEAD_BYTES.lease +
@@ -69,12 +82,15 @@ export class LeaseTable implements LeaseReader {
     return this.#keys.count(place, prefixEnd(place));
   }
 
-  /** Returns the size of the attached keys of a lease that a client has granted. */
+  /**
+   * Returns the size of the attached keys of a lease that a client was granted; 0 for an implicit
+   * lease.
+   */
   keyBytesOf(id: number): number {
     return this.#keyBytes.get(id) ?? 0;
   }
 
-  /** The attached keys, in order. */
+  /** Returns the keys that are attached to a lease, in order. */
   keysOf(id: number): Key[] {
     return keysIn(this.#keys, id);
   }
@@ -85,7 +101,7 @@ export class LeaseTable implements LeaseReader {
     return found?.[0].startsWith(placeOf(id)) ? found[1] : undefined;
   }
 
-  /** Ids greater than `after`, in order, at most `limit` of them. */
+  /** Returns at most `limit` lease ids greater than `after`, in order. */
   ids(after: number, limit: number): number[] {
     return idsIn(this.#byId, { after, limit });
   }
@@ -95,18 +111,19 @@ export class LeaseTable implements LeaseReader {
     return this.#byExpiry.ceiling(KEY_FIRST)?.[1];
   }
 
-  /** The earliest deadline, or infinity. */
+  /** The earliest fixed expiry date of any lease, or infinity if no lease has one. */
   get nextDeadlineMs(): number {
     return this.#byDeadline.ceiling(KEY_FIRST)?.[1].expiresMs ?? Infinity;
   }
 
   /**
-   * Returns the leases of one write that share the earliest deadline which has passed. A time says
-   * nothing about deadlines that were set after the clocks were read.
+   * Returns the next leases to expire at a quorum's time: those with the earliest passed deadline
+   * that were set by the same write. Deadlines that were set after `revision` are skipped, because
+   * the clocks were read before them.
    */
   firstPassed({ timeMs, revision }: QuorumTime): readonly Lease[] {
     const passed: Lease[] = [];
-    // The ids of one write follow each other, so its leases are neighbours.
+    // The leases of one write have consecutive ids, so they are adjacent in the index.
     this.#byDeadline.scan(KEY_FIRST, (_, lease) => {
       const { expiresMs, deadlineRevision } = passed[0] ?? lease;
       const isSame = lease.expiresMs === expiresMs && lease.deadlineRevision === deadlineRevision;
@@ -142,7 +159,10 @@ export class LeaseTable implements LeaseReader {
     if (this.#keys.size > size) this.#addKeyBytes(id, key.length);
   }
 
-  /** Detaches a key from its lease. Deletes a lease that exists for this key. */
+  /**
+   * Detaches a key from its lease. If the lease is implicit, and so existed only for this key,
+   * deletes it too.
+   */
   detach(id: number, key: Key): void {
     this.#keys.delete(keyPlaceOf(id, key));
     this.#addKeyBytes(id, -key.length);
@@ -157,7 +177,7 @@ export class LeaseTable implements LeaseReader {
     this.#keyBytes.delete(lease.id);
   }
 
-  /** Deletes a lease and detaches its keys. Returns them, in order. */
+  /** Deletes a lease and detaches its keys. Returns those keys in order, for the caller to delete. */
   end(lease: Lease): Key[] {
     const places: Key[] = [];
     const found: Key[] = [];
@@ -200,16 +220,22 @@ export function writeLease(writer: ByteWriter, lease: Lease): void {
   writer.varint(lease.deadlineRevision);
 }
 
-/** Stands in place of the flag of a lease, before the revision of its deadline. */
+/**
+ * In an encoded lease, the byte that replaces the `isImplicit` flag (0 or 1) if the lease has a
+ * deadline. `deadlineRevision` follows.
+ */
 const DEADLINE = 2;
 
-/** Stands in place of the flag of a lease, before its alias. */
+/**
+ * In an encoded lease, the byte that replaces the `isImplicit` flag (0 or 1) if the lease has a
+ * separate id for etcd clients. That id follows.
+ */
 const ALIAS = 3;
 
 /**
- * Reads a lease.
+ * Reads a lease that {@linkcode writeLease} wrote.
  *
- * @throws {DecodeError} if there is none
+ * @throws {DecodeError} if the next bytes are not a valid lease
  */
 export function readLeaseEntry(reader: ByteReader): Lease {
   const id = reader.varint();

@@ -1,4 +1,5 @@
-// Decides whether a store has memory for a command. Only the leader asks, before it proposes the command.
+// Decides whether a store has memory for a command. Only the leader checks this, before it proposes
+// the command.
 
 import type { Admission, MemoryLimit } from "../../replica/state_machine.ts";
 import { isRepeated, parseRequest } from "../apply/execute.ts";
@@ -8,10 +9,17 @@ import { BYTES_PER_BYTE } from "./growth.ts";
 import { freeBytesOf, liveBytesOf } from "./quota.ts";
 import { memoryUsageOf } from "./usage.ts";
 
-/** A command is not decoded while this many of its length fit, whatever they contain. */
+/**
+ * Admission skips decoding a command if the free memory would hold this many commands of its
+ * length, even at their worst-case growth.
+ */
 const UNREAD_COMMANDS_MIN = 64;
 
-/** Admits commands until the store is full. The last one may pass the limit. */
+/**
+ * Decides whether the leader may propose a command under the memory quota. Returns the command's
+ * maximum growth in bytes to admit it, `wait` or `refuse`. Commands are admitted until the store is
+ * full, so the last one may exceed the limit.
+ */
 export function admit(
   state: KvState,
   payload: Uint8Array,

@@ -1,4 +1,4 @@
-// The most memory that the parts of commands add to the state.
+// Upper bounds of the memory that commands add to the state.
 
 import type { AuthChange } from "../auth/auth_change.ts";
 import type { AtomicWriteRequest } from "../commands/atomic_write.ts";
@@ -7,16 +7,25 @@ import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
 import type { Key } from "../records/key.ts";
 import { OVERHEAD_BYTES } from "./overhead.ts";
 
-/** The copies of a key: in record, tree, history, change log, lease (two) and audit. */
+/**
+ * How many times the bytes of a written key may be counted: in the record, the index, the history,
+ * the change log, the lease (twice) and the audit.
+ */
 const KEY_COPIES = 7;
 
-/** The overhead of one written key in all these places, with the longest author. */
+/**
+ * Upper bound of the fixed memory that one written key adds across the record, index, history,
+ * change log, lease and audit, with the longest possible author.
+ */
 export const WRITE_BYTES = 1_536;
 
-/** The most memory for one byte of a command. A write has at least four. */
+/**
+ * Upper bound of the memory that each byte of an encoded command can add to the state. It assumes
+ * the smallest write, which takes four bytes.
+ */
 export const BYTES_PER_BYTE: number = WRITE_BYTES / 4 + KEY_COPIES;
 
-/** Returns the most memory that a write of Deno KV adds. */
+/** Returns an upper bound of the memory that an atomic write of Deno KV adds. */
 export function mutationsBytesOf({ mutations }: AtomicWriteRequest): number {
   return sumOf(mutations, (mutation) => {
     if ("value" in mutation) return writeBytesOf(mutation.key, mutation.value.value);
@@ -24,14 +33,17 @@ export function mutationsBytesOf({ mutations }: AtomicWriteRequest): number {
   });
 }
 
-/** Returns the most memory that a change of access adds. Tokens count as none: their number is limited. */
+/**
+ * Returns an upper bound of the memory that a change of access adds. Only roles count: tokens do
+ * not, because their number is limited.
+ */
 export function authChangeBytesOf(change: AuthChange): number {
   if (change.kind !== "put_role") return 0;
   const { read, write } = change.role;
   return WRITE_BYTES + sumOf([...read, ...write], ({ length }) => length + OVERHEAD_BYTES.string);
 }
 
-/** Returns the most memory that either branch of a transaction adds. */
+/** Returns an upper bound of the memory that a transaction adds, whichever branch runs. */
 export function txnBytesOf({ operations, otherwise = [] }: TxnRequest | EtcdTxn): number {
   return Math.max(branchBytesOf(operations), branchBytesOf(otherwise));
 }

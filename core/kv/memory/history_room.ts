@@ -1,5 +1,5 @@
-// Predicts what a leader's compaction leaves of the history after a change of many keys. It follows
-// `compactionDue` and `memoryUsageOf`, and knows only what `/v1/node` says.
+// Predicts how much history the leader's automatic compaction will leave after a bulk change. It
+// mirrors `compactionDue` and `memoryUsageOf`, but uses only the figures that `/v1/node` reports.
 
 import type { TypeOf } from "../../api/shape.ts";
 import { recordBytesOf } from "./key_memory.ts";
@@ -7,22 +7,25 @@ import { OVERHEAD_BYTES } from "./overhead.ts";
 import { freeBytesOf, historyBytesMaxOf } from "./quota.ts";
 import type { MemoryUsage } from "./usage.ts";
 
-/** The history of a node's store, with the leader's limits. */
+/** The size of a store's history, with the retention limits and memory figures that a node reports. */
 export interface HistoryState extends Pick<TypeOf<"HistoryRoom">, "retention" | "memory"> {
-  /** The number of revisions that it has. */
+  /** The number of revisions that the history holds. */
   readonly revisions: number;
 }
 
-/** The effect of writes on the memory. */
+/** Adds up how a planned set of writes would change the store's memory use and number of revisions. */
 export class Footprint {
-  /** The revisions that they take. */
+  /** The number of revisions that the writes add. */
   revisions = 0;
-  /** The growth of the history, without that for the revisions themselves. */
+  /** The growth of the history in bytes, without the fixed overhead of each revision. */
   historyBytes = 0;
   /** The growth of the present keys and values; negative if they shrink. */
   liveBytes = 0;
 
-  /** Adds the write of a key. A value's size is null where the key does not exist. */
+  /**
+   * Accounts for one write. `before` and `after` are the sizes of the key's value, or null if the
+   * key does not exist then.
+   */
   add(keyBytes: number, values: { readonly before: number | null; readonly after: number | null }) {
     const { string, versionList, version } = OVERHEAD_BYTES;
     const sizeOf = (valueBytes: number | null) =>
@@ -33,19 +36,27 @@ export class Footprint {
   }
 }
 
-/** A revision in the change log, and its date. */
+/** The fixed memory of one revision: its slot in the change log, and its date. */
 const REVISION_BYTES = OVERHEAD_BYTES.revision + Float64Array.BYTES_PER_ELEMENT;
 
-/** The leader compacts by number only a tenth above the limit, so that not each write causes that. */
+/**
+ * The leader compacts by count only when the history is 10 % above `revisionsMax`, so that not
+ * every write triggers a compaction.
+ */
 export const REVISIONS_SLACK = 1.1;
 
 /**
- * The fate of a history. `shortened` loses many of its earlier revisions. A leader halves the revisions
- * until they fit, so that it may lose a change of several revisions, too. `lost` loses the change.
+ * What automatic compaction will do to the history after a bulk change. `kept`: little or nothing
+ * is lost. `shortened`: many of the earlier revisions are lost. The leader halves the revisions
+ * until they fit, so part of a change that spans several revisions may be lost too. `lost`: the
+ * history of the change itself does not fit.
  */
 export type HistoryFate = "kept" | "shortened" | "lost";
 
-/** Returns the fate of a history after a change. */
+/**
+ * Predicts whether a change will make automatic compaction shorten the history, or drop the
+ * change's own revisions.
+ */
 export function fateOf(state: HistoryState, change: Footprint): HistoryFate {
   const { revisions, retention: { revisionsMax }, memory } = state;
   const ownBytes = change.historyBytes + change.revisions * REVISION_BYTES;
@@ -57,18 +68,24 @@ export function fateOf(state: HistoryState, change: Footprint): HistoryFate {
   return isShortened && revisions > 0 ? "shortened" : "kept";
 }
 
-/** Whether the revisions that are left of a history are fewer than any write of a busy store may leave. */
+/**
+ * Whether only `left` of `revisions` is a real loss of history: fewer than three quarters remain.
+ * Any ordinary write to a busy store may cause a smaller loss.
+ */
 export function isMuchShorter(left: number, revisions: number): boolean {
   return left < 0.75 * revisions;
 }
 
-/** Whether the leader compacts the history because of its size or length. */
+/**
+ * Whether the history exceeds its limit on bytes or on revisions, so that the leader will compact
+ * it.
+ */
 export function isOverLimit(state: HistoryState): boolean {
   return state.revisions > 0 && (state.memory.historyBytes > bytesMaxOf(state, 0) ||
     state.revisions > state.retention.revisionsMax * REVISIONS_SLACK);
 }
 
-/** Whether a store is full after a change. */
+/** Whether the store's live data would have used up its memory quota after a change. */
 export function fillsStore(memory: HistoryState["memory"], change: Footprint): boolean {
   return freeBytesOf(usageAfter(memory, change.liveBytes), memory.quotaBytes) <= 0;
 }

@@ -1,5 +1,5 @@
-// The quota of each member. It is replicated state, so that it holds while the member is away and under
-// any leader.
+// The memory quota of each member. It is replicated state, so that it still applies while the
+// member is down, and under any leader.
 //
 // ```text
 // quotas  count varint, then for each: member id, bytes varint       in order of ids
@@ -9,20 +9,23 @@ import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import type { ReportedQuota } from "../../replica/state_machine.ts";
 
-/** The quota of one member. */
+/** The memory quota of one member. */
 export interface MemberQuota {
   /** The id of the member. */
   readonly id: string;
-  /** The largest state that it has memory for; at least 1. */
+  /** The size of the largest state that the member has memory for; at least 1. */
   readonly bytes: number;
 }
 
-/** Returns the smallest quota, or infinity. */
+/** Returns the smallest of the members' quotas in bytes, or infinity if there are none. */
 export function smallestOf(quotas: readonly MemberQuota[]): number {
   return quotas.reduce((smallest, { bytes }) => Math.min(smallest, bytes), Infinity);
 }
 
-/** Returns the quotas of the present members; null if the state has these already. */
+/**
+ * Returns the quotas to record for the current members, or null if they equal the stored ones. A
+ * member whose quota the leader does not know keeps its stored one.
+ */
 export function changedQuotas(
   stored: readonly MemberQuota[],
   reported: readonly ReportedQuota[],
@@ -36,7 +39,6 @@ export function changedQuotas(
   return isSame ? null : quotas;
 }
 
-/** Writes quotas. */
 export function writeQuotas(writer: ByteWriter, quotas: readonly MemberQuota[]): void {
   writer.list(quotas, ({ id, bytes }) => {
     writer.text(id);
@@ -44,7 +46,7 @@ export function writeQuotas(writer: ByteWriter, quotas: readonly MemberQuota[]):
   });
 }
 
-/** Reads quotas. Throws a `DecodeError` if there are none. */
+/** Reads the members' quotas. Throws a `DecodeError` if the bytes are malformed. */
 export function readQuotas(reader: ByteReader): readonly MemberQuota[] {
   return reader.list(
     2,

@@ -2,8 +2,8 @@
 // `tests/core/kv/memory_test.ts` compares these figures with the heap.
 
 /**
- * Bytes for each item, on a 64-bit machine. Those of sessions and replies decide evictions, so only a new
- * version of the state may change them.
+ * The heap overhead in bytes of each kind of item, on a 64-bit machine. The figures for sessions
+ * and replies decide which ones are evicted, so changing them needs a new version of the state.
  */
 export const OVERHEAD_BYTES = {
   /** The header and padding of a string, and a reference to it. */
@@ -12,12 +12,12 @@ export const OVERHEAD_BYTES = {
   treeKey: 56,
   /** The list of a key's old versions. */
   versionList: 160,
-  /** One version in that list. */
+  /** One entry in the list of a key's old versions. */
   version: 48,
   /** A revision in the change log. */
   revision: 8,
   lease: 88,
-  /** The count of the keys of a lease that a client has granted. */
+  /** The counter of attached key bytes that is kept for each lease that a client was granted. */
   leaseCount: 48,
   author: 144,
   /** A role or token. */
@@ -25,8 +25,8 @@ export const OVERHEAD_BYTES = {
   session: 1_536,
   /** A reply in a session. */
   reply: 64,
-  /** An idempotency key, beyond its reply. */
+  /** An idempotency key, not counting its cached reply. */
   idempotencyKey: 128,
-  /** The buffer of a large reply. */
+  /** The extra cost of a cached reply that is large enough to be stored in its own buffer. */
   buffer: 192,
 } as const;

@@ -1,22 +1,26 @@
-// Divides a quota between live data and history. History yields to live data, down to a reserve that
-// keeps watches going.
+// Divides the memory quota between live data and history. As live data grows, the history's share
+// shrinks, down to a reserve that keeps watches working.
 
 import type { MemoryJson } from "../../api/memory.ts";
 import { type MemoryUsage, usedBytesOf } from "./usage.ts";
 
-/** The least and the largest part of a quota that history may take. */
+/** The smallest and the largest fraction of the quota that is allowed for history. */
 const HISTORY_PART_MIN = 1 / 32;
 const HISTORY_PART_MAX = 1 / 4;
 
-/** The part of a quota from which live data cause warnings. */
+/**
+ * Once live data reaches this fraction of the quota, the memory level is `high` and operators are
+ * warned.
+ */
 export const HIGH_PART = 0.8;
 
-/** The largest part of a quota that replies count for. */
+/** Cached replies count as live data only up to this fraction of the quota. */
 const REPLIES_PART_MAX = 1 / 4;
 
 /**
- * Returns the memory that no compaction frees. The newest reply is cached even if it exceeds its budget.
- * That excess does not count: nobody could delete it from a store that it has filled.
+ * Returns the memory of live data, which no compaction frees. Cached replies count only up to a
+ * quarter of the quota. They can exceed that, because the newest reply is always cached, and users
+ * could not delete it if it filled the store.
  */
 export function liveBytesOf(usage: MemoryUsage, quotaBytes: number): number {
   const { records, replies, leases, auth } = usage;
@@ -28,7 +32,10 @@ export function freeBytesOf(usage: MemoryUsage, quotaBytes: number): number {
   return quotaBytes * (1 - HISTORY_PART_MIN) - liveBytesOf(usage, quotaBytes);
 }
 
-/** Returns the size above which the leader compacts the history: half of what live data leave. */
+/**
+ * Returns the size above which the leader compacts the history: half of the quota that live data
+ * leaves free, but between 1/32 and 1/4 of the whole quota.
+ */
 export function historyBytesMaxOf(usage: MemoryUsage, quotaBytes: number): number {
   const bytes = Math.min(
     (quotaBytes - liveBytesOf(usage, quotaBytes)) / 2,
@@ -38,8 +45,9 @@ export function historyBytesMaxOf(usage: MemoryUsage, quotaBytes: number): numbe
 }
 
 /**
- * Returns a quota under which an existing store keeps working: the given one, unless the store would be
- * nearly full. Otherwise the store takes two thirds of it, so that replies alone cannot fill it.
+ * Returns a quota under which an existing store keeps working. That is `quotaBytes`, unless live
+ * data would fill 80 % of it or more. Then it is 1.5 times the live data, so that cached replies
+ * alone cannot fill the store.
  */
 export function quotaKeeping(usage: MemoryUsage, quotaBytes: number): number {
   const liveBytes = liveBytesOf(usage, quotaBytes);
@@ -48,7 +56,10 @@ export function quotaKeeping(usage: MemoryUsage, quotaBytes: number): number {
 
 const MIB = 2 ** 20;
 
-/** Returns the memory of a store as operators see it. */
+/**
+ * Returns a store's memory use, quota and level (`ok`, `high` or `full`) in the JSON form of the
+ * API.
+ */
 export function memoryJsonOf(usage: MemoryUsage, quotaBytes: number): MemoryJson {
   const liveBytes = liveBytesOf(usage, quotaBytes);
   const isHigh = liveBytes >= quotaBytes * HIGH_PART;

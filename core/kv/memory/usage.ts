@@ -21,7 +21,7 @@ export interface MemoryUsage {
   readonly auth: number;
 }
 
-/** Returns the memory of a state. */
+/** Computes the memory that each part of the state counts for against the quota, in constant time. */
 export function memoryUsageOf(state: KvState): MemoryUsage {
   const { arena, records, history, changes, sessions, idempotency, leases, auth } = state;
   const revisionBytes = (state.revision - state.sweptRevision) * OVERHEAD_BYTES.revision +
@@ -35,7 +35,7 @@ export function memoryUsageOf(state: KvState): MemoryUsage {
   };
 }
 
-/** Returns the sum of the parts. */
+/** Returns the total memory of a store: the sum of all parts of its usage. */
 export function usedBytesOf({ records, history, replies, leases, auth }: MemoryUsage): number {
   return records + history + replies + leases + auth;
 }

@@ -4,28 +4,35 @@ import type { Key } from "../records/key.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 
 /**
- * No key, one, or several. Most revisions change one. Several are joined to a few strings, each key after
- * two characters of its length: a bulk load would otherwise fill the heap with all its keys.
+ * The keys that one revision changed: undefined for none, the key itself for one (the usual case),
+ * or an array for several. Those are packed into a few strings, each key preceded by its length in
+ * two characters. Otherwise a bulk load would fill the heap with a string per key.
  */
 type ChangedKeys = Key | string[] | undefined;
 
-/** The changed keys of all revisions after the last dropped one. */
+/** Records which keys each revision changed, until compaction drops the revision. */
 export class ChangeLog {
   readonly #chunks = new Map<number, ChangedKeys[]>();
-  /** The revision of the last change, and its keys that are not in a chunk yet. */
+  /**
+   * The revision that keys were last added to. `#open` buffers its keys until they are moved to
+   * `#chunks`.
+   */
   #openRevision = 0;
   #open: Key[] = [];
-  /** The keys of the large revisions that were read last. Such a one is read many times. */
+  /**
+   * An LRU cache of the unpacked, sorted keys of revisions with many keys, since such a revision is
+   * read many times.
+   */
   readonly #decoded = new Map<number, readonly Key[]>();
   #size = 0;
   #keyBytes = 0;
 
-  /** The number of changes that are not swept. */
+  /** The number of recorded key changes that the sweep after a compaction has not yet processed. */
   get size(): number {
     return this.#size;
   }
 
-  /** The memory that the quota counts for their keys. */
+  /** The memory that the changed keys count for against the quota. */
   get memoryBytes(): number {
     return this.#keyBytes + this.#size * OVERHEAD_BYTES.string;
   }
@@ -39,7 +46,10 @@ export class ChangeLog {
     this.#keyBytes += key.length;
   }
 
-  /** Stops counting a change, which snapshots no longer contain. Its key goes with its revision. */
+  /**
+   * Removes a change that the sweep has processed from `size` and `memoryBytes`, since snapshots no
+   * longer contain it. The key itself is freed only when `forget` drops its revision.
+   */
   onSwept(key: Key): void {
     this.#size--;
     this.#keyBytes -= key.length;
@@ -68,7 +78,7 @@ export class ChangeLog {
     else this.#chunks.get(chunkOf(revision))?.fill(undefined, slot, slot + 1);
   }
 
-  /** Returns the keys of the present revisions. Dropping a revision does not affect it. */
+  /** Returns a read-only copy of the log. Dropping a revision later does not affect the copy. */
   view(): Pick<ChangeLog, "keysAt"> {
     this.#close();
     const view = new ChangeLog();
@@ -77,7 +87,7 @@ export class ChangeLog {
     return view;
   }
 
-  /** Moves the open keys into their chunk. */
+  /** Moves the keys that are buffered in `#open` to their revision's slot in `#chunks`. */
   #close(): void {
     const keys = this.#open;
     const revision = this.#openRevision;
@@ -93,7 +103,8 @@ export class ChangeLog {
     const before = chunk[slot];
     if (before === undefined) chunk[slot] = keys.length === 1 ? keys[0] : [join("", keys)];
     else if (typeof before === "string") chunk[slot] = [join("", [before, ...keys])];
-    // A snapshot has the keys in their order, so that those of a revision may come one by one.
+    // A restore adds changes in the order of keys, so the keys of one revision may arrive one at a
+    // time.
     else before.push(join(before.at(-1)!.length < SHORT_LENGTH ? before.pop()! : "", keys));
   }
 }
@@ -102,7 +113,7 @@ function chunkOf(revision: number): number {
   return Math.floor(revision / CHUNK_REVISIONS);
 }
 
-/** Appends keys to joined ones. */
+/** Appends keys to a packed string, each preceded by its length in two characters. */
 function join(joined: string, keys: readonly Key[]): string {
   const parts = [joined];
   for (const key of keys) parts.push(String.fromCharCode(key.length >>> 8, key.length & 0xff), key);
@@ -127,7 +138,10 @@ function compareKeys(a: Key, b: Key): number {
 
 const CHUNK_REVISIONS = 1_024;
 const JOINED_KEYS_MAX = 128;
-/** A string of joined keys below this length takes further ones. */
+/**
+ * More keys are appended to a packed string while it is shorter than this. Otherwise a new string
+ * is started.
+ */
 const SHORT_LENGTH = 512;
 const DECODED_KEYS_MIN = 64;
 const DECODED_MAX = 4;

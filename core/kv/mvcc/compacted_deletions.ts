@@ -1,8 +1,10 @@
-// The deletions that automatic compaction has taken from the history, as a bounded table of key ranges.
+// A bounded table of key ranges that summarizes the deletions which automatic compaction has
+// removed from the history. `resumption.ts` uses it.
 //
-// The table may blame a key for a deletion of its neighbour, but it forgets no deletion. So where it has
-// none since a revision, there was none. It is replicated state: its limits and its way of merging belong
-// to the version of the state.
+// The table is conservative. After ranges are merged, it may report a deletion for a key when only
+// a neighbour was deleted, but it never forgets a deletion. So if it shows none in a range since
+// some revision, there was none. It is replicated state: changing its limits or the way it merges
+// needs a new version of the state.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
@@ -11,30 +13,36 @@ import type { KeyMetadata } from "../records/record.ts";
 import { countWhile } from "../records/sorted.ts";
 import type { KeyRange } from "./range.ts";
 
-/** A range in which keys were deleted. */
+/** A key range in which keys were deleted at revisions that have since been compacted. */
 export interface DeletedRange extends KeyRange {
-  /** No compacted deletion in the range is newer. */
+  /** An upper bound of the revisions of the compacted deletions in the range. */
   readonly deleteRevision: number;
-  /** No record that such a deletion has ended is newer. */
+  /** An upper bound of the `modRevision` of the records that those deletions removed. */
   readonly putRevision: number;
-  /** Whether the range is one key, which `deleteRevision` has deleted. */
+  /** Whether the range is a single key, which was deleted exactly at `deleteRevision`. */
   readonly isExact: boolean;
 }
 
-/** The most ranges. A table with more merges them into half as many, or fewer. */
+/** Maximum number of ranges in the table. Above it, they are merged into half as many, or fewer. */
 export const DELETED_RANGES_MAX = 2_048;
 
-/** The longest bound of a range. Keys that begin with the same bytes of this length share a range. */
+/**
+ * Maximum length of a range's start or end. Keys that share a prefix of this length fall into one
+ * range.
+ */
 export const BOUND_BYTES_MAX = 256;
 
-/** Disjoint ranges in the order of their keys. */
+/** Remembers in which key ranges the compacted deletions took place, as sorted, disjoint ranges. */
 export class CompactedDeletions {
   readonly #ranges: DeletedRange[] = [];
 
-  /** Records that a revision has deleted a record. Revisions come in order. */
+  /**
+   * Records that `revision` deleted a key that was last written at `modRevision`. Calls must be in
+   * the order of revisions.
+   */
   add({ key, modRevision }: Pick<KeyMetadata, "key" | "modRevision">, revision: number): void {
     const isExact = key.length < BOUND_BYTES_MAX;
-    // Without the copy, a key would keep the string in which the change log has joined it with others.
+    // Copies the key: as a substring, it would keep the change log's whole packed string in memory.
     const start = keyFromBytes(keyToBytes(key.slice(0, BOUND_BYTES_MAX) as Key));
     const end = isExact ? keyAfter(start) : prefixEnd(start);
     const putRevision = isExact ? modRevision : revision;
@@ -60,7 +68,7 @@ export class CompactedDeletions {
     return this.#ranges.slice();
   }
 
-  /** Appends a range of a snapshot. */
+  /** Appends a range while a snapshot is restored. */
   restore(range: DeletedRange): void {
     this.#ranges.push(range);
   }
@@ -71,23 +79,27 @@ export class CompactedDeletions {
 }
 
 /**
- * Merges ranges into at most `countMax`, and appends them to `merged`. The prefixes that branch off at each
- * byte get equal shares, and pass on what they do not need. Many deletions below one prefix therefore blur
- * only that prefix.
+ * Merges ranges into at most `countMax`, and appends them to `merged`. It groups the ranges by the
+ * first byte in which they differ, and recurses. The groups get equal shares of `countMax`, and
+ * what a small group does not need goes to the others. Many deletions under one prefix therefore
+ * cost precision only under that prefix.
  */
 function merge(ranges: readonly DeletedRange[], countMax: number, merged: DeletedRange[]): void {
   if (ranges.length <= countMax) return void merged.push(...ranges);
   if (countMax === 1) return void merged.push(unionOf(ranges));
   const ends = branchEndsOf(ranges);
   const share = shareOf(ends.map((end, at) => at === 0 ? end : end - ends[at - 1]!), countMax);
-  // Where there are more branches than places, neighbours share one.
+  // If there are more groups than `countMax`, neighbouring groups are merged into one range.
   const stride = Math.ceil(ends.length / countMax);
   for (let at = 0; at < ends.length; at += stride) {
     merge(ranges.slice(at === 0 ? 0 : ends[at - 1], ends[at + stride - 1]), share, merged);
   }
 }
 
-/** Divides two or more ranges by the first byte in which their starts differ. Returns the end of each part. */
+/**
+ * Groups two or more sorted ranges by the first byte in which their starts differ. Returns the
+ * index after each group.
+ */
 function branchEndsOf(ranges: readonly DeletedRange[]): number[] {
   const byteOf = (at: number) => ranges[at]!.start.charCodeAt(common);
   let common = 0;
@@ -99,7 +111,10 @@ function branchEndsOf(ranges: readonly DeletedRange[]): number[] {
   return ends;
 }
 
-/** Returns the most that each part may keep, so that all fit in `total`; at least 1. */
+/**
+ * Returns the largest cap on each group's size under which the sizes add up to at most `total`; at
+ * least 1.
+ */
 function shareOf(sizes: readonly number[], total: number): number {
   for (let share = 1;;) {
     const left = sizes.reduce((left, size) => left - Math.min(size, share), total);
@@ -119,7 +134,7 @@ function unionOf(ranges: readonly DeletedRange[]): DeletedRange {
   return { start, end, deleteRevision, putRevision, isExact: false };
 }
 
-/** Writes a range. An empty end stands for none. */
+/** Writes a range of deletions into a snapshot. A range without an upper bound gets an empty end. */
 export function writeDeletedRange(writer: ByteWriter, range: DeletedRange): void {
   writer.byteString(range.start);
   writer.flag(range.isExact);

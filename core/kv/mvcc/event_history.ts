@@ -1,6 +1,7 @@
-// The events that the watches of one node can read: those of the history, and for a short time those that a
-// compaction has taken from a watch that was up to date. The latter are in views, which are no part of the
-// replicated state. Compaction and applying therefore never wait for a watch.
+// The events that the watches of one node can read. They come from the store's history. If a
+// compaction removes events that an up-to-date watch has not read yet, they stay readable for a
+// short time in a view of the state from before the compaction. Views are local, not replicated
+// state. Compaction and applying therefore never wait for a watch.
 
 import { LIMITS } from "../../limits.ts";
 import type { Steps } from "../../steps.ts";
@@ -11,46 +12,67 @@ import { eventOf, type EventSource, type KvEvent } from "./events.ts";
 import { type QuietSpan, quietSpanOf } from "./resumption.ts";
 import type { WatchScope } from "./watch_cursor.ts";
 
-/** The key under which a store shows its history. */
+/**
+ * The symbol of the property through which `KvStateMachine` exposes its state and retention policy
+ * to `EventHistory`.
+ */
 export const HISTORY: unique symbol = Symbol("history");
 
-/** A store, as its watches read it. */
+/** The part of `KvStateMachine` that `EventHistory` reads. */
 interface Store {
   readonly [HISTORY]: { readonly state: KvState; readonly policy: RetentionPolicy };
 }
 
-/** Some events of one revision. */
+/** A request for the events of certain keys at one revision. */
 export interface EventQuery {
   readonly revision: number;
   /** Keys that the revision has changed, in order. */
   readonly keys: readonly Key[];
-  /** The previous values to read: none, the first MiB of them, or all. */
+  /**
+   * Which events include the key's previous value: none, only those within the first MiB of
+   * previous values, or all.
+   */
   readonly previous: "none" | "first" | "all";
 }
 
-/** Returns the positions of readers that are up to date. `next` is the revision that one reads next. */
+/**
+ * Returns the positions of the watches that are up to date. `next` is the revision that a watch
+ * reads next.
+ */
 type Readers = () => Iterable<{ readonly next: number }>;
 
-/** The state from just before a compaction took effect. */
+/**
+ * A view of the state from just before a compaction took effect, from which watches can still read
+ * the compacted events.
+ */
 interface View extends EventSource {
-  /** The last revision that the compaction has taken. */
+  /** The last revision whose events the compaction removed. */
   readonly lastRevision: number;
   readonly expiresMs: number;
 }
 
-/** The most views at a time. Each keeps the memory that the store has freed since. */
+/**
+ * Maximum number of pre-compaction views that are kept at a time. Each one pins the memory that the
+ * store has freed since it was taken.
+ */
 export const VIEWS_MAX = 2;
 
-/** The longest life of a view. */
+/** How long a pre-compaction view is kept at most, even if a watch still needs it. */
 export const VIEW_MS_MAX = 30_000;
 
-/** The history of a store, and the views of its last compactions. */
+/**
+ * Serves events to a node's watches: from the store's history, and briefly after a compaction from
+ * a view of the earlier state.
+ */
 export class EventHistory {
   readonly #store: Store;
   readonly #readers: Readers;
   #views: View[] = [];
 
-  /** Creates the history of a store. A compaction leaves a view for `readers`. */
+  /**
+   * `readers` returns the watches for which a view is kept when a compaction removes their unread
+   * events.
+   */
   constructor(store: Store, readers: Readers) {
     this.#store = store;
     this.#readers = readers;
@@ -60,7 +82,10 @@ export class EventHistory {
     return this.#views.length;
   }
 
-  /** Takes a view if a reader needs it; to be called after a compaction, before its sweep. */
+  /**
+   * Takes a view of the state if a watch has yet to read events that were just compacted. Must be
+   * called after a compaction, before the sweep frees the old versions.
+   */
   onCompacted(nowMs: number): void {
     this.release(nowMs);
     const { state } = this.#store[HISTORY];
@@ -96,7 +121,10 @@ export class EventHistory {
     return this.#store[HISTORY].state.times.timeOf(revision);
   }
 
-  /** Computes events on demand, while the store goes on. It ends early if they are gone meanwhile. */
+  /**
+   * Yields the requested events lazily, while the store keeps applying entries. It stops early if
+   * the revision becomes unreadable in the meantime.
+   */
   *events({ revision, keys, previous }: EventQuery): Generator<KvEvent, undefined> {
     const left = { beforeBytes: previous === "none" ? 0 : LIMITS.listBytesMax };
     for (const key of keys) {
@@ -112,18 +140,27 @@ export class EventHistory {
     return this.#store[HISTORY].state.resumeFloor;
   }
 
-  /** Returns the revisions around the compaction in which a scope has no event. */
+  /**
+   * Computes the span of revisions around the compaction point in which a watch with this scope has
+   * no event.
+   */
   quietSpanOf(scope: WatchScope): Steps<QuietSpan> {
     return quietSpanOf(this.#store[HISTORY].state, scope);
   }
 
-  /** Returns the revision from which a client can resume a watch for a long time yet. */
+  /**
+   * Returns the oldest revision that is still far from being compacted automatically. A watch that
+   * would resume from before it should be sent a newer revision. See `agingRevisionOf`.
+   */
   agingRevision(now: { readonly idleMs: number; readonly quotaBytes: number }): number {
     const { state, policy } = this.#store[HISTORY];
     return agingRevisionOf(state, { policy, ...now });
   }
 
-  /** Adds the previous value without copying it. A view keeps the store from reusing its memory. */
+  /**
+   * Adds the previous value to an event from which it was left out. The value is not copied: taking
+   * a view keeps the store from reusing its memory.
+   */
   #uncut({ isBeforeCut: _, ...event }: KvEvent, revision: number): KvEvent {
     const history = this.#viewOf(revision)?.history ?? this.#store[HISTORY].state.history.view();
     const before = history.at(event.before!.key, revision - 1)!.toRecord({ asViews: true });
@@ -141,7 +178,10 @@ export class EventHistory {
     );
   }
 
-  /** Whether a reader is in the revisions of a view, or in those of an earlier one. */
+  /**
+   * Whether some watch has yet to read revisions of this view. A watch that is further behind
+   * counts only if an earlier view still has its next revision.
+   */
   #isNeeded(view: Pick<View, "compactRevision" | "lastRevision">): boolean {
     for (const { next } of this.#readers()) {
       const isKept = next > view.compactRevision || this.#sourceOf(next) !== undefined;

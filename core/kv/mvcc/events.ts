@@ -19,11 +19,14 @@ export interface PutEvent {
   readonly record: KvRecord;
   /** The previous record, or null. */
   readonly before: KvRecord | null;
-  /** Whether the value of the previous record is left out. */
+  /**
+   * Set if the value in `before` is left empty, because the revision's earlier events already carry
+   * 1 MiB of previous records.
+   */
   readonly isBeforeCut?: true;
 }
 
-/** The deletion of a key, also by its lease. */
+/** The deletion of a key, by a client or because its lease ended. */
 export interface DeleteEvent {
   /** The kind of event. */
   readonly kind: "delete";
@@ -31,7 +34,10 @@ export interface DeleteEvent {
   readonly key: Key;
   /** The previous record. */
   readonly before: KvRecord;
-  /** Whether the value of the previous record is left out. */
+  /**
+   * Set if the value in `before` is left empty, because the revision's earlier events already carry
+   * 1 MiB of previous records.
+   */
   readonly isBeforeCut?: true;
 }
 
@@ -42,9 +48,9 @@ export interface EventSource
 }
 
 /**
- * Returns the events of `revision`, ordered by key. Each is computed on demand. The state may change
- * meanwhile, as long as it keeps the revision. Of the previous records, only the first MiB of values is
- * read, since a deletion of a range may end gigabytes.
+ * Returns the events of `revision`, ordered by key. Each is computed on demand. The state may
+ * change meanwhile, as long as it keeps the revision. Previous values are included only up to a
+ * total of about 1 MiB, since one range deletion may remove gigabytes.
  *
  * @param isWanted Whether to return the event of a key.
  * @throws {InvariantViolation} if the revision is compacted or in the future
@@ -71,8 +77,9 @@ function checkKept(source: EventSource, revision: number): void {
 }
 
 /**
- * Returns the event of a key that a revision has changed. It takes the size of the previous record from
- * `left`, and leaves out the previous value once nothing is left.
+ * Returns the event of a key that `revision` changed. `left.beforeBytes` is the remaining budget
+ * for previous values: the size of the previous record is subtracted from it, and once it is used
+ * up the previous value is left empty.
  */
 export function eventOf(
   { records, history }: EventSource,
@@ -83,7 +90,7 @@ export function eventOf(
   const isLive = live !== undefined && live.modRevision <= revision;
   const last = isLive ? undefined : history.last(key, revision);
   const put = isLive ? live : last?.record.modRevision === revision ? last.record : undefined;
-  // The revision changed the key, so whatever stood there just before ended with it.
+  // This revision changed the key, so it replaced or deleted the version from the revision before.
   const ended = put === undefined ? last?.record : history.at(key, revision - 1);
   const isCut = left.beforeBytes <= 0;
   left.beforeBytes -= ended?.contentBytes ?? 0;

@@ -18,15 +18,24 @@ export interface PastRecord {
 
 /** The old versions of a key, ordered by revision. Never empty. */
 export interface Versions {
-  /** The number of views that were taken before this object was created. Later views share it. */
+  /**
+   * The history's count of views when this object was created. If the count has grown since, a view
+   * may share the object, and it must be copied before a change.
+   */
   readonly epoch: number;
-  /** Three numbers for each version. A view does not see those that are appended after its `end`. */
+  /**
+   * Three numbers for each version: its `modRevision`, its end revision, and its address in the
+   * arena. A view ignores numbers that are appended after its own `end`.
+   */
   fields: number[];
-  /** Whether a view may read `fields`. */
+  /**
+   * Whether a view may share the `fields` array, which must then be copied before a number in it is
+   * overwritten.
+   */
   isShared: boolean;
-  /** The position of the first version. */
+  /** The index in `fields` of the oldest version that is not dropped. */
   start: number;
-  /** The position after the last version. */
+  /** The index in `fields` after the newest version. */
   end: number;
 }
 
@@ -40,19 +49,24 @@ export class HistoryReader {
   readonly #tree: TreeReader<Versions>;
   readonly #arena: ArenaReader;
 
-  /** Reads from a tree of versions by key. */
   constructor(tree: TreeReader<Versions>, arena: ArenaReader) {
     this.#tree = tree;
     this.#arena = arena;
   }
 
-  /** Returns the version of `key` at `revision`, if that is an old one. */
+  /**
+   * Returns the version that `key` had at `revision`, if that version has since been replaced or
+   * deleted.
+   */
   at(key: Key, revision: number): StoredRecord | undefined {
     const past = this.last(key, revision);
     return past !== undefined && past.endRevision > revision ? past.record : undefined;
   }
 
-  /** Returns the last version of `key` that was written up to `revision`, if that is an old one. */
+  /**
+   * Returns the newest old version of `key` that was written at or before `revision`. It may have
+   * ended before `revision`.
+   */
   last(key: Key, revision: number): PastRecord | undefined {
     const versions = this.#tree.get(key);
     if (versions === undefined) return undefined;
@@ -82,7 +96,7 @@ export class HistoryReader {
     });
   }
 
-  /** Decodes the version at a position. */
+  /** Decodes the version at index `at` of `fields`. */
   protected read(key: Key, { fields }: Versions, at: number): PastRecord {
     const address = fields[at + ADDRESS] as Address;
     const record = new StoredRecord(this.#arena.blockOf(address), address, key);
@@ -90,19 +104,18 @@ export class HistoryReader {
   }
 }
 
-/** A view of the history. */
+/** An immutable view of the history at one point in time. */
 export class HistoryView extends HistoryReader {
   /** The number of versions. */
   readonly size: number;
 
-  /** Creates a view with `size` versions. */
   constructor(tree: TreeReader<Versions>, arena: ArenaReader, size: number) {
     super(tree, arena);
     this.size = size;
   }
 }
 
-/** The history of all keys. */
+/** The old (replaced or deleted) versions of all keys. */
 export class History extends HistoryReader {
   readonly #tree: Tree<Versions>;
   readonly #arena: Arena;
@@ -131,7 +144,7 @@ export class History extends HistoryReader {
     return this.#recordBytes;
   }
 
-  /** The memory of the keys and their lists of versions. */
+  /** The memory of the history's index: the keys and their lists of versions, without the records. */
   get indexBytes(): number {
     const { versionList, version } = OVERHEAD_BYTES;
     return this.#tree.memoryBytes + this.#tree.size * versionList + this.#size * version;
@@ -157,7 +170,7 @@ export class History extends HistoryReader {
     return record?.modRevision === modRevision ? record.address : undefined;
   }
 
-  /** Sets the new address of an old version. */
+  /** Updates the address of an old version after the arena compactor has moved it. */
   move({ key, modRevision }: StoredRecord, address: Address): void {
     const versions = this.#writable(key, this.#tree.get(key)!);
     if (versions.isShared) copyFields(versions);
@@ -187,7 +200,10 @@ export class History extends HistoryReader {
     return new HistoryView(this.#tree.view(), this.#arena.view(), this.#size);
   }
 
-  /** Returns the versions of a key as an object that no view has. */
+  /**
+   * Copy on write: returns a key's `Versions` as an object that no view shares, so that it may be
+   * changed.
+   */
   #writable(key: Key, versions: Versions): Versions {
     if (versions.epoch === this.#epoch) return versions;
     const { fields, start, end } = versions;
@@ -197,7 +213,7 @@ export class History extends HistoryReader {
   }
 }
 
-/** Moves the versions to an array of their own, without those that were dropped. */
+/** Gives `versions` its own copy of the `fields` array, without the dropped versions. */
 function copyFields(versions: Versions): void {
   versions.fields = versions.fields.slice(versions.start);
   versions.isShared = false;

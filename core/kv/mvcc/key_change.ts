@@ -1,4 +1,4 @@
-// Finds the changes of one key, in time that does not depend on the changes of others.
+// Finds the changes of one key, in time that does not depend on how many other keys have changed.
 
 import type { Key } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
@@ -10,7 +10,7 @@ import type { HistoryReader } from "./history.ts";
 export interface KeyChange {
   /** The revision of the change. */
   readonly revision: number;
-  /** The record that it wrote; null for a deletion. */
+  /** The record that the change wrote; null for a deletion. */
   readonly record: KvRecord | null;
 }
 
@@ -32,7 +32,7 @@ export function lastChangeOf(
   // The sweep may not have dropped a compacted version yet.
   if (past === undefined || past.endRevision <= compactRevision) return undefined;
   const { record, endRevision } = past;
-  // A write at its end would be a later version.
+  // If a write had ended this version, that write would have been found instead. So a deletion did.
   if (endRevision <= revision) return { revision: endRevision, record: null };
   return { revision: record.modRevision, record: record.toRecord() };
 }

@@ -26,7 +26,8 @@ export interface KvReader {
    * Returns the record of `key`, or undefined.
    *
    * @param revision A readable revision. Default: the current one.
-   * @param slab The memory for a value that the caller drops soon. That saves an allocation.
+   * @param slab An allocator for the copy of the value, if the caller drops the value soon. That
+   *   saves an allocation.
    */
   get(key: Key, revision?: number, slab?: ByteSlab): KvRecord | undefined;
 
@@ -46,9 +47,9 @@ export interface KvReader {
   view(): KvView;
 }
 
-/** The state of the store at one moment, with its past. */
+/** An immutable view of the store at one revision, including its history. */
 export interface KvView extends KvReader {
-  /** The dates of its revisions. */
+  /** The wall-clock times at which the readable revisions were written. */
   readonly times: RevisionTimesReader;
 
   /** Returns the last change of a key up to a revision; undefined if the history has none. */
@@ -57,7 +58,7 @@ export interface KvView extends KvReader {
 
 /** A lease and its remaining time. */
 export interface LeaseTime {
-  /** The id. */
+  /** The id of the lease. */
   readonly id: number;
   /** The time to live after the grant or a renewal, in milliseconds. */
   readonly ttlMs: number;
@@ -75,7 +76,7 @@ export interface KeyRange {
   readonly end: Key | null;
 }
 
-/** Whether a range has room for exactly one key. */
+/** Whether a range selects a single key: its end is the first possible key after its start. */
 export function isOneKey({ start, end }: KeyRange): boolean {
   return end === keyAfter(start);
 }
@@ -88,13 +89,19 @@ export interface RangeRequest extends KeyRange {
   readonly descending?: boolean;
   /** Whether to return empty values. */
   readonly keysOnly?: boolean;
-  /** Whether values are views of the store's memory. That saves a copy, but each keeps a block alive. */
+  /**
+   * Whether to return values as views of the store's memory. That saves a copy, but each view keeps
+   * a whole block of that memory from being freed.
+   */
   readonly asViews?: boolean;
   /** The `next` of the previous page. Reading continues after it. */
   readonly after?: Key;
   /** Maximum number of records; at least 1. */
   readonly limit: number;
-  /** The page ends with the record that brings its keys and values to this size. */
+  /**
+   * A soft limit on the size of the page's keys and values. The record that reaches it is the last
+   * one.
+   */
   readonly bytesMax: number;
 }
 
@@ -153,7 +160,7 @@ export function readLeaseTime(source: ReadSource, id: number): LeaseTime | null 
   return term && { id, ...term, keys: source.leases.keysOf(id) };
 }
 
-/** Reads the times of a lease. */
+/** Returns a lease's time to live and remaining time, without its keys. Null if it does not exist. */
 export function readLeaseTerm(
   { leases, clock }: ReadSource,
   id: number,
@@ -283,5 +290,8 @@ function requireReadable({ revision, compactRevision }: ReadSource, asked: numbe
   );
 }
 
-/** Maximum number of visited keys per page. Many past keys may not exist at the revision. */
+/**
+ * Maximum number of keys visited for one page. It bounds the work of a read at an old revision, at
+ * which many of the visited keys may not have existed.
+ */
 const VISITS_MAX = 1_024;

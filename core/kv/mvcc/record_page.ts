@@ -1,16 +1,23 @@
-// Pages of the index of current records. A page has only addresses, and its keys are read in the arena.
-// The heap therefore has no object for a key, and a garbage collection does not grow with the store.
+// Pages of the index of current records. A page holds only the addresses of records, whose keys are
+// read from the arena. The heap therefore has no object for a key, and a garbage collection does
+// not grow with the store.
 
 import type { Address, ArenaReader } from "../records/arena.ts";
 import type { Key } from "../records/key.ts";
 import { compareKeyAt } from "../records/stored_record.ts";
 
-/** The records from `start` to before the start of the next page. */
+/**
+ * A page of the index: the addresses of the records with keys from `start` up to the start of the
+ * next page.
+ */
 export interface Page {
-  /** The number of views that were taken before the page was created. Later views share it. */
+  /**
+   * The table's count of views when this page was created. If the count has grown since, a view may
+   * share the page, and it must be copied before a change.
+   */
   readonly epoch: number;
   readonly start: Key;
-  /** In the order of keys. Only the first page may have none. */
+  /** The addresses of the records, in the order of their keys. Only the first page may be empty. */
   readonly addresses: Address[];
 }
 
@@ -19,22 +26,26 @@ export interface Location {
   readonly page: Page;
   /** The position of the first record that is not before the key. */
   readonly at: number;
-  /** Whether that record has the key. */
+  /** Whether the record at `at` has exactly the key that was searched for. */
   readonly isFound: boolean;
 }
 
 /** A page with more records than this is split. */
 export const PAGE_RECORDS_MAX = 128;
 
-/** A page with fewer records than this joins the page before it, if that has room. */
+/**
+ * A page with fewer records than this is merged into the page before it, if that has enough
+ * capacity.
+ */
 export const PAGE_RECORDS_MIN = 32;
 
-/** Searches a page. */
+/** Finds by binary search where a key is in a page, or where it would be inserted. */
 export function locationIn(page: Page, key: Key, arena: ArenaReader): Location {
   const { addresses } = page;
   let low = 0;
   let high = addresses.length;
-  // It begins at the end, since snapshots and imports bring their keys in order.
+  // The first probe is the last record, since restores and imports add their keys in ascending
+  // order.
   for (let at = high - 1; low < high; at = (low + high) >>> 1) {
     const address = addresses[at]!;
     const order = compareKeyAt(arena.blockOf(address), address, key);

@@ -1,4 +1,5 @@
-// The current records: a tree of pages, which have their addresses in the order of keys.
+// The index of the current records: a tree of pages, each with the addresses of its records in the
+// order of their keys.
 
 import { invariant } from "../../assert.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";
@@ -14,7 +15,7 @@ import {
   PAGE_RECORDS_MIN,
 } from "./record_page.ts";
 
-/** The pages by their starts. The first one starts at {@linkcode KEY_FIRST}. */
+/** The pages of the index, keyed by their `start`. The first page starts at {@linkcode KEY_FIRST}. */
 type Pages = TreeView<Page>;
 
 /** Read access to the current records or a view of them. */
@@ -23,7 +24,10 @@ export class RecordReader implements TreeReader<StoredRecord> {
   size: number;
   readonly #pages: Pages;
   readonly #arena: ArenaReader;
-  /** The last lookup, until the next change. A write follows the read of its key, and `lower` itself. */
+  /**
+   * The key of the last lookup, whose location is cached until the next change. That pays because a
+   * write follows the read of its key, and `lower` is called again with the key that it returned.
+   */
   protected lastKey: Key | null = null;
   #lastLocation: Location | null = null;
 
@@ -45,7 +49,7 @@ export class RecordReader implements TreeReader<StoredRecord> {
     this.scanRecords(start, (record) => visit(record.key, record));
   }
 
-  /** Does the same without decoding the keys. */
+  /** Visits the records from `start` on, like `scan`, but without decoding their keys. */
   scanRecords(start: Key, visit: (record: StoredRecord) => boolean): void {
     const first = this.locate(start);
     this.#pages.scan(first.page.start, (_, page) => {
@@ -93,7 +97,10 @@ export class RecordReader implements TreeReader<StoredRecord> {
     return count;
   }
 
-  /** Returns the location of a key. */
+  /**
+   * Returns the page of a key and the key's position in it, from the cache if it was the last
+   * lookup.
+   */
   protected locate(key: Key): Location {
     if (key !== this.lastKey) {
       this.lastKey = key;
@@ -102,7 +109,7 @@ export class RecordReader implements TreeReader<StoredRecord> {
     return this.#lastLocation!;
   }
 
-  /** Decodes a record, whose key the caller may have. */
+  /** Decodes the record at an address. Passing its `key`, if known, saves decoding that. */
   protected read(address: Address, key: Key | null = null): StoredRecord {
     return new StoredRecord(this.#arena.blockOf(address), address, key);
   }
@@ -125,8 +132,8 @@ export class RecordTable extends RecordReader {
   }
 
   /**
-   * The memory that the quota counts for the index: that of a tree with all keys. The pages take less, but
-   * every release must count alike.
+   * The memory that the index counts for against the quota: as much as a tree with every key would
+   * take. The pages really take less, but every release must compute the same figure.
    */
   get indexBytes(): number {
     return this.#keyBytes + this.size * OVERHEAD_BYTES.treeKey;
@@ -156,7 +163,8 @@ export class RecordTable extends RecordReader {
     this.size++;
     this.#keyBytes += key.length;
     if (addresses.length <= PAGE_RECORDS_MAX) return;
-    // Keys that arrive in order leave full pages. With one record less, each descending key would get its own.
+    // After an append at the end, only two records move, so that ascending keys leave nearly full
+    // pages. If only one moved, descending keys would each get a page of their own.
     const moved = addresses.splice(at === PAGE_RECORDS_MAX ? at - 1 : PAGE_RECORDS_MAX / 2);
     const start = this.read(moved[0]!).key;
     this.#pages.set(start, { epoch: this.#epoch, start, addresses: moved });
@@ -170,7 +178,10 @@ export class RecordTable extends RecordReader {
     this.#remove(page, { at, count: 1 });
   }
 
-  /** Deletes current records, as `delete` does. Neighbours in the order of keys leave a page together. */
+  /**
+   * Deletes several current records, as `delete` does. Records that are adjacent in a page are
+   * removed in one step.
+   */
   deleteAll(records: readonly StoredRecord[]): void {
     for (let next = 0; next < records.length;) {
       const { page, at } = this.locate(records[next]!.key);
@@ -203,7 +214,7 @@ export class RecordTable extends RecordReader {
     this.#pages.delete(start);
   }
 
-  /** Returns a page as an object that no view has. */
+  /** Copy on write: returns the page as an object that no view shares, so that it may be changed. */
   #writable(page: Page): Page {
     this.lastKey = null;
     if (page.epoch === this.#epoch) return page;

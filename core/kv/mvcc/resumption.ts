@@ -1,9 +1,10 @@
 // Proves that a watch misses no event if it resumes from before an automatic compaction.
 //
-// etcd's clients resume a watch after its last event, however old that is, while the store compacts by
-// itself. But each compacted change leaves a trace that is at least as new. A put leaves its record, a later
-// record of its key, or a deletion. A deletion leaves an old version until the sweep moves it to the table of
-// compacted deletions. A range without a trace since a revision has therefore not changed since.
+// etcd's clients resume a watch after its last event, however old that is, while the store compacts
+// by itself. But each compacted change leaves evidence in the state, called a trace, with the same
+// or a later revision. A put leaves its record, a later record of its key, or a deletion. A
+// deletion leaves an old version until the sweep moves it to the table of compacted deletions. A
+// range without a trace since a revision has therefore not changed since.
 //
 // Go's client resumes a watch that has had no event *at* the revision of its creation, which may have
 // changed a watched key. The events of that first revision are rebuilt from their traces.
@@ -22,25 +23,35 @@ import type { HistoryReader } from "./history.ts";
 import type { RecordReader } from "./record_table.ts";
 import type { WatchScope } from "./watch_cursor.ts";
 
-/** An event without the previous record. A deletion has no record. */
+/**
+ * A compacted event that was reconstructed from the state, without the previous record. `record` is
+ * null for a deletion.
+ */
 export interface RebuiltEvent {
   readonly key: Key;
   readonly record: KvRecord | null;
 }
 
-/** The revisions around the compaction in which a scope has no event. All its watches can share it. */
+/**
+ * The revisions between `after` and `next`, around the compaction point, in which a watch scope is
+ * known to have no event. All watches with that scope can share it.
+ */
 export interface QuietSpan {
   /** The last compacted revision that may have events. */
   readonly after: number;
-  /** The events of that revision, in the order of their keys; null if they are not certain. */
+  /**
+   * The events of revision `after`, in the order of their keys; null if they cannot be
+   * reconstructed with certainty.
+   */
   readonly events: readonly RebuiltEvent[] | null;
-  /** The first later revision that may have events. */
+  /** The first revision after the compaction point that may have events. */
   readonly next: number;
 }
 
 /**
- * Returns the events that a watch gets before it goes on at the end of a span. Returns null if it might miss
- * an event, or a previous record that it needs.
+ * Decides whether a watch whose `next` revision is compacted can resume. Returns the events to send
+ * before it continues at the span's `next`. Returns null if it might miss an event, or a previous
+ * record that it needs.
  */
 export function eventsToResume(
   { after, events }: QuietSpan,
@@ -50,7 +61,10 @@ export function eventsToResume(
   return needsPrevious && events?.some(({ record }) => record?.version !== 1) ? null : events;
 }
 
-/** Reads the traces of a scope as they are at the first step. */
+/**
+ * Computes, in steps, the span of revisions around the compaction point in which a watch scope has
+ * no event. It reads the state as it is at the first step.
+ */
 export function* quietSpanOf(state: KvState, scope: WatchScope): Steps<QuietSpan> {
   if (state.resumeFloor > state.compactRevision) {
     return { after: state.compactRevision, events: null, next: state.compactRevision + 1 };
@@ -62,7 +76,10 @@ export function* quietSpanOf(state: KvState, scope: WatchScope): Steps<QuietSpan
   return yield* traces.finish();
 }
 
-/** Narrows a span by each trace that it reads. */
+/**
+ * Collects the evidence of changes in a watch scope: compacted deletions, old versions and current
+ * records. Each change that it finds narrows the span of revisions without events.
+ */
 class Traces {
   readonly #scope: WatchScope;
   readonly #compactRevision: number;
@@ -84,7 +101,8 @@ class Traces {
 
   readDeletions({ deletions }: KvState): void {
     const scope = this.#scope;
-    // A key was not deleted since its creation, however many of its neighbours were.
+    // If the watched key existed at the compaction point, it was not deleted between its creation
+    // and that point, even if a merged range around it shows later deletions.
     const only = isOneKey(scope) ? this.#recordAt(scope.start, this.#compactRevision) : undefined;
     const revisionMax = (only?.createRevision ?? Infinity) - 1;
     for (const { start, deleteRevision, putRevision, isExact } of deletions.overlapping(scope)) {
@@ -144,7 +162,10 @@ class Traces {
     if (this.#narrow(kind, revision)) this.#changes = null;
   }
 
-  /** Excludes the revision of an event from the span. Returns whether the span begins right after it. */
+  /**
+   * Shrinks the span so that it excludes an event at `revision`. Returns whether that revision is
+   * `#after`, whose changes are being collected.
+   */
   #narrow(kind: "put" | "delete", revision: number): boolean {
     if (revision < this.#after || !this.#scope.kinds.includes(kind)) return false;
     if (revision > this.#compactRevision) this.#next = Math.min(this.#next, revision);

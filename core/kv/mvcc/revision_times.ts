@@ -1,5 +1,5 @@
-// The date of each readable revision, to the millisecond, in eight bytes each. States of version 4 have
-// them.
+// The date of each readable revision, to the millisecond, in eight bytes each. They are recorded
+// from version 4 of the state on.
 //
 // Dates may go back, when a clock that was ahead is corrected. A revision then counts as no later than
 // any that follows it.
@@ -8,7 +8,10 @@ import type { ByteWriter } from "../../codec/byte_writer.ts";
 
 /** Read access to the dates of revisions, which are milliseconds since 1970. */
 export interface RevisionTimesReader {
-  /** The earliest date for which {@linkcode RevisionTimesReader.revisionAt} has a result, or infinity. */
+  /**
+   * The earliest date for which {@linkcode RevisionTimesReader.revisionAt} has a result. Infinity
+   * if no date is known.
+   */
   readonly earliestMs: number;
   /** Returns the date at which a revision was written; undefined if it is not known. */
   timeOf(revision: number): number | undefined;
@@ -16,27 +19,36 @@ export interface RevisionTimesReader {
   revisionAt(timeMs: number): number | undefined;
 }
 
-/** The dates of consecutive revisions. Views share it: it is only appended to. */
+/**
+ * The dates of up to 1,024 consecutive revisions. Views can share a chunk, because dates are only
+ * appended to it.
+ */
 interface Chunk {
   readonly timesMs: Float64Array;
-  /** No date in it is earlier, so that a search can skip it. */
+  /** The earliest date in the chunk, so that a search can skip the whole chunk. */
   earliestMs: number;
 }
 
 const CHUNK_REVISIONS = 1_024;
 
-/** The dates of the revisions from some revision up to the current one. */
+/**
+ * Records the wall-clock time of each readable revision, and finds the revision that was current at
+ * a given time.
+ */
 export class RevisionTimes implements RevisionTimesReader {
   /** The array is replaced when a chunk is added or dropped, so that views keep theirs. */
   #chunks: readonly Chunk[] = [];
-  /** The revision of the first place of the first chunk. */
+  /** The revision at index 0 of the first chunk. */
   #base = 0;
-  /** The first revision with a date. That is a date at which it was current, perhaps after it was written. */
+  /**
+   * The first revision with a date. Its date only says when it was current: it may have been
+   * written earlier.
+   */
   #first = 0;
   /** The revision after the last one with a date. */
   #end = 0;
 
-  /** Creates the dates of the revisions up to `revision`. */
+  /** Restores the table from the dates of consecutive revisions, of which the last is `revision`. */
   static upTo(revision: number, timesMs: readonly number[]): RevisionTimes {
     const times = new RevisionTimes();
     times.#beginAt(revision + 1 - timesMs.length);
@@ -76,7 +88,10 @@ export class RevisionTimes implements RevisionTimesReader {
     return undefined;
   }
 
-  /** Dates the revisions that an entry has added, and drops those that it has compacted. */
+  /**
+   * After an entry is applied: records `dateMs` for the revisions that it added, and drops the
+   * dates of those that it compacted.
+   */
   advance(
     { revision, compactRevision }: { readonly revision: number; readonly compactRevision: number },
     dateMs: number,
@@ -97,7 +112,7 @@ export class RevisionTimes implements RevisionTimesReader {
     return view;
   }
 
-  /** Writes the date at a place from 0 to before `size`, as snapshots contain it. */
+  /** Writes one date into a snapshot. `place` counts from 0, the oldest, to `size - 1`. */
   write(writer: ByteWriter, place: number): void {
     writer.varint(this.#at(this.#first + place));
   }

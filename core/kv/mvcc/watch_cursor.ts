@@ -6,33 +6,33 @@ import type { KvEvent } from "./events.ts";
 import type { Key } from "../records/key.ts";
 import type { KeyRange } from "./range.ts";
 
-/** The keys and kinds of events of a watch. */
+/** What a watch observes: a key range, and the kinds of events in it. */
 export interface WatchScope extends KeyRange {
-  /** The kinds of events. */
+  /** The kinds of events to report: puts, deletions or both. */
   readonly kinds: readonly KvEvent["kind"][];
 }
 
-/** A notice to a watch. */
+/** What a watch cursor reports: the events of a revision, a bookmark, or that events were compacted. */
 export type WatchNotice = EventsNotice | ProgressNotice;
 
 /** The events of one revision. */
 export interface EventsNotice {
   /** The kind of notice. */
   readonly kind: "events";
-  /** The revision. */
+  /** The revision at which the events happened. */
   readonly revision: number;
   /** The events, ordered by key. */
   readonly events: readonly KvEvent[];
 }
 
-/** The progress of a watch. */
+/** A notice without events: the watch is up to date, or has fallen behind a compaction. */
 export interface ProgressNotice {
   /**
    * `bookmark`: the watch has received all events up to the revision. `compacted`: the events up to the
    * revision are compacted.
    */
   readonly kind: "bookmark" | "compacted";
-  /** The revision. */
+  /** The revision up to which events were received or compacted. */
   readonly revision: number;
 }
 
@@ -49,19 +49,20 @@ export interface WatchSource {
   eventsAt(revision: number, isWanted: (key: Key) => boolean): Iterator<KvEvent, undefined>;
 }
 
-/** The position of one watch. */
+/** Reads the events of one watch, revision by revision, and remembers how far it has got. */
 export class WatchCursor {
   readonly #scope: WatchScope;
   readonly #isWanted: (key: Key) => boolean;
   #next: number;
   /**
-   * The events of the next revision that were read, and the others. Null if the revision was not begun.
+   * A partly read revision: the events so far, and an iterator over the rest. Null between
+   * revisions.
    */
   #partial: {
     readonly events: KvEvent[];
     readonly rest: Iterator<KvEvent, undefined>;
   } | null = null;
-  /** The number of visited revisions and keys and of read events. */
+  /** The work done so far. Each visited revision, changed key and read event is one step. */
   #steps = 0;
 
   /**
@@ -125,7 +126,8 @@ export class WatchCursor {
   }
 
   /**
-   * Returns a bookmark before the next revision, or null if the source has not reached that revision.
+   * Returns a bookmark for the revision just before `next`, or null if the source has not reached
+   * that revision yet.
    */
   bookmark({ revision }: WatchSource): ProgressNotice | null {
     return this.#next - 1 > revision ? null : { kind: "bookmark", revision: this.#next - 1 };

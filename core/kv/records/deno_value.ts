@@ -1,4 +1,4 @@
-// The values of Deno KV as values of the store.
+// How the values of Deno KV are encoded as values of the store.
 //
 // ```text
 // string                        text
@@ -8,7 +8,8 @@
 // any other                     bytes: ff 44 4b 56 01, V8's serialization
 // ```
 //
-// Sums read and write numbers here byte by byte, since replicas on different runtimes must agree.
+// The `sum` mutation reads and writes numbers with the code in this file, not with the runtime's
+// serializer, because replicas on different runtimes must produce the same bytes.
 
 import { fromHex, toHex } from "../../bytes.ts";
 import { ByteReader } from "../../codec/byte_reader.ts";
@@ -18,15 +19,18 @@ import { DecodeError } from "../../codec/decode_error.ts";
 import { ENCODING } from "../../kv_connect/constants.ts";
 import type { KvRecord } from "./record.ts";
 
-/** A value of the store. */
+/** A stored value: its bytes, and their encoding (text, JSON or bytes). */
 export type EncodedValue = Pick<KvRecord, "encoding" | "value">;
 
-/** A value that sums take, with the name of its type in Deno. */
+/** A number that Deno KV's `sum`, `min` or `max` may operate on, with the name of its type in Deno. */
 export type Numeric =
   | { readonly type: "Number"; readonly value: number }
   | { readonly type: "BigInt" | "KvU64"; readonly value: bigint };
 
-/** Returns the value that holds bytes of an encoding of KV Connect, `v8` or `bytes`. */
+/**
+ * Converts a KV Connect value in the `v8` or `bytes` encoding to a stored value. A marker and the
+ * encoding are prepended, except to plain bytes that do not begin with the marker.
+ */
 export function wrapOpaque(data: Uint8Array, encoding: number): EncodedValue {
   if (encoding === ENCODING.bytes && !hasMarker(data)) return { encoding: "bytes", value: data };
   const value = new Uint8Array(MARKER.length + 1 + data.length);
@@ -36,7 +40,10 @@ export function wrapOpaque(data: Uint8Array, encoding: number): EncodedValue {
   return { encoding: "bytes", value };
 }
 
-/** Returns what {@linkcode wrapOpaque} was given. */
+/**
+ * The inverse of {@linkcode wrapOpaque}: returns the data and the KV Connect encoding of stored
+ * bytes.
+ */
 export function unwrapOpaque(
   value: Uint8Array,
 ): { readonly data: Uint8Array; readonly encoding: number } {
@@ -46,7 +53,10 @@ export function unwrapOpaque(
     : { data: value, encoding: ENCODING.bytes };
 }
 
-/** Returns the `KvU64` that JSON stands for, or null. */
+/**
+ * Returns the number in JSON of the form `{"KvU64":"42"}`, which is how a `KvU64` is stored. Null
+ * for any other JSON.
+ */
 export function u64In(json: Uint8Array): bigint | null {
   if (json.length > JSON_BYTES_MAX) return null;
   const digits = /^\{"KvU64":"(0|[1-9]\d*)"\}$/.exec(toBinaryString(json))?.[1];
@@ -71,7 +81,10 @@ export function decodeNumeric({ encoding, value }: EncodedValue): Numeric | null
   return Number.isNaN(number) ? null : { type: "Number", value: number };
 }
 
-/** Returns the value of a number. A fraction stays binary, since engines may print it differently. */
+/**
+ * Encodes a number as a stored value. A `KvU64` and a safe integer become JSON, and all others use
+ * V8's binary format, since engines may print a fraction differently.
+ */
 export function encodeNumeric({ type, value }: Numeric): EncodedValue {
   if (type === "KvU64") return { encoding: "json", value: bytesOf(`{"KvU64":"${value}"}`) };
   if (Number.isSafeInteger(value) && !Object.is(value, -0)) {
@@ -84,10 +97,13 @@ export function encodeNumeric({ type, value }: Numeric): EncodedValue {
   return wrapOpaque(writer.finish(), ENCODING.v8);
 }
 
-/** Begins V8's format in version 15, which Node 18 and all later runtimes read. */
+/** The header of V8's serialization format in version 15, which Node 18 and all later runtimes read. */
 export const V8_HEADER: Uint8Array = Uint8Array.of(0xff, 15);
 
-/** Reads the number that follows a tag of V8's format; null if the tag is of something else. */
+/**
+ * Reads the number that follows `tag` in V8's serialization format. Returns null if `tag` is not
+ * that of a number.
+ */
 export function readV8Number(reader: ByteReader, tag: number): number | null {
   if (tag === UINT32) return reader.varint();
   if (tag === INT32) {
@@ -103,9 +119,12 @@ export function readV8Double(reader: ByteReader): number {
   return double.getFloat64(0, true);
 }
 
-/** Writes a number in V8's format. A date or a boxed number has another tag. */
+/**
+ * Writes a tag and a double in V8's serialization format. Pass `tag` to write a date or a boxed
+ * number.
+ */
 export function writeV8Double(writer: ByteWriter, value: number, tag: number = DOUBLE): void {
-  // Processors give NaN different bits.
+  // Processors differ in the bits of NaN, so one fixed pattern is written.
   if (Number.isNaN(value)) double.setBigUint64(0, 0x7ff8n << 48n, true);
   else double.setFloat64(0, value, true);
   writer.u8(tag);
@@ -114,7 +133,7 @@ export function writeV8Double(writer: ByteWriter, value: number, tag: number = D
 
 function readV8Numeric(reader: ByteReader): Numeric | null {
   if (!reader.skip(0xff)) return null;
-  // Numbers have one form in all versions.
+  // Skips the format version: numbers are encoded alike in all versions.
   reader.varint();
   const tag = reader.u8();
   if (tag !== BIGINT) {
@@ -133,7 +152,7 @@ export function readV8BigInt(reader: ByteReader): bigint | null {
   return sizeAndSign % 2 === 1 ? -BigInt(hex) : BigInt(hex);
 }
 
-/** Writes a bigint in V8's format. A boxed one has another tag. */
+/** Writes a tag and a bigint in V8's serialization format. Pass `tag` to write a boxed bigint. */
 export function writeV8BigInt(writer: ByteWriter, value: bigint, tag: number = BIGINT): void {
   const digits = value === 0n ? "" : (value < 0n ? -value : value).toString(16);
   // V8 writes whole words of 64 bits.
@@ -152,9 +171,15 @@ const INT32 = 0x49;
 const UINT32 = 0x55;
 const DOUBLE = 0x4e;
 const BIGINT = 0x5a;
-/** The size of the greatest `KvU64`. The shortest form of a double has fewer bytes. */
+/**
+ * The longest JSON that is parsed as a number: that of the largest `KvU64`. The shortest text of
+ * any double is shorter.
+ */
 const JSON_BYTES_MAX = 32;
-/** The size of the greatest bigint that sums take: each replica computes them while it applies the log. */
+/**
+ * Maximum size of a bigint in a `sum` mutation (8,192 bits). It bounds the work that every replica
+ * does while it applies the log.
+ */
 export const BIGINT_BYTES_MAX = 1_024;
 const doubleBytes = new Uint8Array(8);
 const double = new DataView(doubleBytes.buffer);

@@ -8,7 +8,10 @@ import type { Branded } from "../../raft/ids.ts";
 /** A key or the bound of a range, as a binary string. */
 export type Key = Branded<string, "Key">;
 
-/** The smallest key bound. */
+/**
+ * The empty key, which sorts before all keys. As the start of a range, it means "from the first
+ * key".
+ */
 export const KEY_FIRST: Key = "" as Key;
 
 /** Converts bytes of any length to a key. A bound or prefix may be empty. */
@@ -28,14 +31,14 @@ export function parseKey(bytes: Uint8Array): Key | null {
 }
 
 /**
- * Converts text to a key of its UTF-8 bytes. Returns null if it has not 1 to 2,048 bytes.
+ * Converts text to a key of its UTF-8 bytes. Returns null unless that gives 1 to 2,048 bytes.
  *
  * @param text Well-formed Unicode.
  */
 export function keyFromText(text: string): Key | null {
   const { length } = text;
   if (length === 0 || length > LIMITS.keyBytesMax) return null;
-  // Of ASCII, which most keys are, the text and the byte string are the same.
+  // Most keys are ASCII, for which the text and the binary string are the same.
   if (ASCII.test(text)) return text as Key;
   const bytes = new Uint8Array(utf8SizeBytes(text));
   writeUtf8(text, bytes);

@@ -7,7 +7,10 @@ import { LIMITS } from "../../limits.ts";
 import { ETCD_LIMITS } from "../etcd/limits.ts";
 import type { Key } from "./key.ts";
 
-/** The encoding of a value, as its writer named it: UTF-8 text, JSON in UTF-8, or other bytes. */
+/**
+ * The encoding of a value, as the client that wrote it declared it: UTF-8 text, JSON in UTF-8, or
+ * other bytes.
+ */
 export type ValueEncoding = "text" | "json" | "bytes";
 
 /** The metadata of a version of a key. Immutable. */
@@ -24,7 +27,7 @@ export interface KeyMetadata {
   readonly version: number;
   /** The lease that the key is attached to, if any. */
   readonly lease?: number;
-  /** etcd's id of that lease, if it differs. */
+  /** The id by which etcd clients know the key's lease, if that differs from `lease`. */
   readonly leaseAlias?: bigint;
 }
 
@@ -34,19 +37,22 @@ export interface KvRecord extends KeyMetadata {
   readonly value: Uint8Array;
 }
 
-/** The encodings' codes in commands and snapshots. */
+/** The byte that stands for each value encoding in commands and snapshots. */
 export const VALUE_ENCODINGS: EnumCodec<ValueEncoding> = new EnumCodec({
   text: 1,
   json: 2,
   bytes: 3,
 });
 
-/** Reads an encoding. */
+/** Reads the byte that says whether a value is text, JSON or bytes. */
 export function readValueEncoding(reader: ByteReader): ValueEncoding {
   return VALUE_ENCODINGS.nameOf(reader.u8()) ?? reader.fail("Encoding of the value is unknown");
 }
 
-/** The size of the longest key of a record. A key of Deno KV is up to seven times as long as text. */
+/**
+ * Maximum size of a stored key. It is above the native API's limit, because a Deno KV key grows up
+ * to sevenfold when it is stored as text.
+ */
 export const STORED_KEY_BYTES_MAX = 16_384;
 
 /** Reads a key that is not empty. */
@@ -66,10 +72,13 @@ export function readValue(
   return value;
 }
 
-/** Comes before the alias of a record's lease, after its key. No encoding has this code. */
+/**
+ * A marker byte after the key of an encoded record, which says that etcd's id of the record's lease
+ * follows. Otherwise the value encoding is at that position, and none has this code.
+ */
 export const LEASE_ALIAS = 0x80;
 
-/** Reads the id of a lease, or 0 for none. */
+/** Reads a lease id, and returns it as an optional field. 0 means that there is no lease. */
 export function readLease(reader: ByteReader): { readonly lease?: number } {
   const lease = reader.varint();
   return lease === 0 ? {} : { lease };
@@ -93,7 +102,7 @@ export function writeRecord(writer: ByteWriter, record: KvRecord): void {
 /**
  * Reads a record. Its value is a view of the reader's bytes.
  *
- * @throws {DecodeError} if there is none, or its metadata is contradictory
+ * @throws {DecodeError} if the next bytes are not a record, or its metadata is contradictory
  */
 export function readRecord(reader: ByteReader): KvRecord {
   const key = readKey(reader, STORED_KEY_BYTES_MAX);
@@ -105,7 +114,7 @@ export function readRecord(reader: ByteReader): KvRecord {
   const lease = readLease(reader);
   const value = readValue(reader, ETCD_LIMITS.valueBytesMax);
   if (version === 0) reader.fail("Record has version 0");
-  // One write at most for each revision from the first to the last.
+  // A key is written at most once per revision from its creation to its last write.
   if (modRevision - createRevision < version - 1) {
     reader.fail("Record has more versions than revisions since its creation");
   }

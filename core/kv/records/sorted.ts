@@ -1,6 +1,9 @@
 // Binary search in a sorted array.
 
-/** Counts the items that meet a condition. They must all come before those that do not. */
+/**
+ * Counts, by binary search, the items that meet a condition. They must all come before those that
+ * do not.
+ */
 export function countWhile<Item>(items: readonly Item[], isMet: (item: Item) => boolean): number {
   let low = 0;
   for (let high = items.length; low < high;) {

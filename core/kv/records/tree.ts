@@ -46,7 +46,7 @@ export interface TreeReader<V> {
   count(start: Key, end: Key | null): number;
 }
 
-/** A {@linkcode Tree} or a view of it. */
+/** A {@linkcode TreeReader} that can also look up the last key at or before a given one. */
 export interface TreeView<V> extends TreeReader<V> {
   /** Returns the value of the last key at or before `key`, or undefined. */
   floor(key: Key): V | undefined;
@@ -60,12 +60,18 @@ export type Visit<V> = (key: Key, value: V) => boolean;
 
 /** An ordered map from keys to values. */
 export class Tree<V> implements TreeView<V> {
-  /** Only nodes with this token may change in place. Views share the others. */
+  /**
+   * The copy-on-write token. Only nodes that carry it may change in place, since views share all
+   * others. Taking a view replaces it.
+   */
   #owner: Owner = {};
   #root: Node<V> = emptyLeaf<V>(this.#owner);
   #size = 0;
   #keyBytes = 0;
-  /** The leaf of the last lookup. The next write often goes to it. */
+  /**
+   * The leaf that the last lookup ended in. It is cached because the next write often goes to the
+   * same leaf.
+   */
   #foundIn: Leaf<V> | null = null;
   #foundAt = 0;
 
@@ -139,7 +145,7 @@ export class Tree<V> implements TreeView<V> {
   delete(key: Key): boolean {
     const sizeBefore = this.#size;
     const found = this.#foundLeaf(key);
-    // Leaves are joined, and one that is left over must not be written to.
+    // The deletion may merge leaves, and a leaf that has left the tree must not stay cached.
     this.#foundIn = null;
     if (found !== null && canSpareOne(found)) {
       removeAt(found, this.#foundAt);
@@ -155,7 +161,10 @@ export class Tree<V> implements TreeView<V> {
     return this.#size < sizeBefore;
   }
 
-  /** Deletes keys. It begins with the last, so that a sorted run leaves its leaves without shifting them. */
+  /**
+   * Deletes several keys. It goes from the last to the first, so that sorted keys are removed from
+   * the end of each leaf, with less shifting.
+   */
   deleteAll(keys: readonly Key[]): void {
     for (let at = keys.length - 1; at >= 0; at--) {
       if (this.#foundIn?.keys[this.#foundAt] !== keys[at]) this.get(keys[at]!);
@@ -180,7 +189,10 @@ export class Tree<V> implements TreeView<V> {
     };
   }
 
-  /** Inserts the pair right after the one of the last lookup. Returns whether it could. */
+  /**
+   * Fast path of `set`: inserts the pair right after the position of the last lookup, if it belongs
+   * there and the leaf may change in place without a split. Returns whether it did.
+   */
   #insertBehindFound(key: Key, value: V): boolean {
     const leaf = this.#foundIn;
     const at = this.#foundAt + 1;
@@ -198,7 +210,7 @@ export class Tree<V> implements TreeView<V> {
    */
   #foundLeaf(key: Key): Leaf<V> | null {
     const leaf = this.#foundIn;
-    // A leaf that may be changed in place has only such branches above it.
+    // If a leaf may change in place, so may all branches above it: none of them needs a copy.
     const isOwn = leaf !== null && leaf.owner === this.#owner;
     return isOwn && leaf.keys[this.#foundAt] === key ? leaf : null;
   }

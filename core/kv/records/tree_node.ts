@@ -2,10 +2,13 @@
 
 import type { Key } from "./key.ts";
 
-/** A token, compared by identity. Only its holder may change a node in place. */
+/**
+ * A copy-on-write token, compared by identity. A tree may change a node in place only if the node
+ * carries the tree's current token.
+ */
 export type Owner = Readonly<Record<never, never>>;
 
-/** Ordered keys, each with a slot. */
+/** The fields of any tree node: sorted keys, and for each a slot with its value or child node. */
 interface Page<Slot> {
   readonly owner: Owner;
   readonly keys: Key[];
@@ -18,14 +21,14 @@ export interface Leaf<V> extends Page<V> {
 }
 
 /**
- * A node of a higher level. Each key is a lower bound of all keys below its child and greater than all
- * keys below the previous child. The first key is never read.
+ * An inner node of the B+ tree. Each key is a lower bound of all keys below its child and greater
+ * than all keys below the previous child. The first key is never read.
  */
 export interface Branch<V> extends Page<Node<V>> {
   readonly isLeaf: false;
 }
 
-/** A node of either kind. */
+/** A node of the B+ tree. */
 export type Node<V> = Leaf<V> | Branch<V>;
 
 /** A node with more slots than this is split. */
@@ -47,7 +50,7 @@ export function branchOver<V>(owner: Owner, left: Node<V>, right: Node<V>): Bran
   return { isLeaf: false, owner, keys: [left.keys[0]!, right.keys[0]!], slots: [left, right] };
 }
 
-/** Returns the node if `owner` may change it, else a copy that it may change. */
+/** Copy on write: returns the node itself if it belongs to `owner`, and otherwise a copy that does. */
 export function ownedBy<V>(owner: Owner, node: Node<V>): Node<V> {
   return node.owner === owner ? node : part(owner, node, 0);
 }
@@ -79,7 +82,7 @@ export function childOf(keys: readonly Key[], key: Key): number {
 /** Inserts the pair at `at`. */
 export function insertAt<Slot>(page: Page<Slot>, at: number, pair: readonly [Key, Slot]): void {
   const { keys, slots } = page;
-  // Shifting by hand takes half the time of `splice`, which also makes an array to give back.
+  // Shifting by hand takes half the time of `splice`, which also allocates an array as its result.
   keys.push(pair[0]);
   slots.push(pair[1]);
   for (let i = keys.length - 1; i > at; i--) {
@@ -103,9 +106,12 @@ export function removeAt<Slot>(page: Page<Slot>, at: number): void {
 }
 
 /**
- * Splits a node that is too large and returns its new right neighbour, else null. A node that grew at
- * its end keeps all but the last two pairs. Keys that arrive in order, as in a restore, then leave full
- * nodes. If it gave up only one, descending keys would each land at its end and get a node of their own.
+ * Splits a node that is too large, and returns its new right neighbour. Returns null if no split is
+ * needed.
+ *
+ * A node is normally halved. If the last insertion was at its end, only the last two pairs move, so
+ * that keys that arrive in order, as in a restore, leave nearly full nodes. If only one moved, keys
+ * in descending order would each land at the end of the full node, and each get a node of its own.
  *
  * @param grownAt The position of the last insertion.
  */
@@ -124,7 +130,7 @@ export function hasRoom(node: Node<unknown>): boolean {
   return node.keys.length < SLOTS_MAX;
 }
 
-/** Whether a node stays large enough after a deletion. */
+/** Whether a node can lose one slot without becoming so small that it must be merged or rebalanced. */
 export function canSpareOne(node: Node<unknown>): boolean {
   return node.keys.length > SLOTS_MIN;
 }

@@ -12,11 +12,11 @@ import { FIELD_BYTES_MAX } from "../auth/caller.ts";
 
 /** A request and its cached result. Immutable. */
 export interface CachedReply {
-  /** The hash of the request. It reveals another request with the same key. */
+  /** The hash of the request, to detect a different request that reuses the same request key. */
   readonly digest: RollingHash;
   /**
-   * The credential of its caller, if the store required one. No other gets the result: the hash does not
-   * resist a caller that makes a request of its own match.
+   * The caller's credential, if authentication was enabled. No other caller gets the result. The
+   * hash alone would not ensure that, since a caller could craft a request with the same hash.
    */
   readonly owner?: string | undefined;
   /** The result of the first execution. */
@@ -24,13 +24,14 @@ export interface CachedReply {
 }
 
 /**
- * A reply as snapshots contain it. Its objects would take up to twenty times as much memory. A small one
- * is a binary string, which needs no buffer.
+ * A cached reply, kept in its snapshot encoding, since as objects it would take up to twenty times
+ * as much memory. A small one is a binary string, which needs no buffer.
  */
 export type EncodedReply = string | Uint8Array;
 
 /**
- * Returns the hash of a command without its request key. It is equal for all copies of a request.
+ * Returns the hash of a command without its request key. It is the same for every retry of a
+ * request.
  *
  * @param payload Returned by `encodeCommand`. It begins with version, kind and request key.
  */
@@ -48,9 +49,9 @@ export function requestDigestOf(payload: Uint8Array): RollingHash {
 export interface IncomingRequest {
   /** The hash of the request. */
   readonly digest: RollingHash;
-  /** The credential of its caller, if the store requires one. */
+  /** The caller's credential, if authentication is enabled. */
   readonly owner?: string | undefined;
-  /** The replicated time. */
+  /** The replicated time at which the request is applied. */
   readonly clockMs: number;
 }
 
@@ -65,7 +66,10 @@ export type ReplyLookup =
   /** The key belongs to another request. */
   | { readonly kind: "reused" };
 
-/** Compares a request with the cached one that has its key. */
+/**
+ * Compares a request with the cached reply under its request key. Returns the cached result, or
+ * `reused` if the request's hash or caller differs.
+ */
 export function lookupReply(
   encoded: EncodedReply,
   { digest, owner }: IncomingRequest,
@@ -78,7 +82,10 @@ export function lookupReply(
   return { kind: "cached", result: kept.result };
 }
 
-/** Returns the size of the keys and values in a reply. It decides evictions before version 3. */
+/**
+ * Returns the size of the keys and values in a reply. Before version 3 of the state, evictions
+ * depend on this size instead of on memory.
+ */
 export function contentBytesOf({ result }: CachedReply): number {
   return result.kind === "committed" ? resultsSizeBytes(result.results) : 0;
 }
@@ -89,7 +96,7 @@ export function memoryBytesOf(encoded: EncodedReply): number {
   return encoded.length + OVERHEAD_BYTES.reply + bufferBytes;
 }
 
-/** Encodes a reply into memory of its own. */
+/** Encodes a reply for the cache. The result shares no memory with anything else. */
 export function encodeReply({ digest, owner, result }: CachedReply): EncodedReply {
   scratch.clear();
   digest.writeTo(scratch);
@@ -111,7 +118,7 @@ export function writeCachedReply(writer: ByteWriter, encoded: EncodedReply): voi
 /**
  * Reads what {@linkcode writeCachedReply} wrote.
  *
- * @throws {DecodeError} if there is none, or its result is not cacheable
+ * @throws {DecodeError} if the next bytes are not a reply, or its result is not cacheable
  */
 export function readCachedReply(reader: ByteReader): CachedReply {
   const digest = RollingHash.readFrom(reader);
@@ -122,7 +129,10 @@ export function readCachedReply(reader: ByteReader): CachedReply {
   return { digest, owner, result };
 }
 
-/** Comes before an owner. No result begins with it. */
+/**
+ * A marker byte that says that the caller's credential follows in an encoded reply. No encoded
+ * result begins with this byte.
+ */
 const OWNER = 0xff;
 
 const STRING_BYTES_MAX = 256;

@@ -2,13 +2,14 @@
 // weaker: the store takes a request with an expired key for a new one and executes it. The time to
 // expiry is therefore part of the API.
 //
-// Keys expire in the order of their first execution. A repetition does not renew them.
+// Keys expire in the order of their first execution. A retry does not renew them.
 //
-// Sessions need a round trip and state in the client, while a script or a webhook has only a
-// message id. A table in one node or a proxy would be lost with it, just when clients retry.
-// Refusals that depend on the state are cached too: otherwise one copy could be refused, and a
-// later one take effect. Keys with a timestamp could tell new from forgotten, but would rely on the
-// client's clock. A full table takes about 90 MiB.
+// Sessions do not replace this: they need a round trip and state in the client, while a script or a
+// webhook has only a message id. The table is replicated because one in a single node or proxy
+// would be lost with it, just when clients retry. Refusals that depend on the state are cached too:
+// otherwise one duplicate could be refused, and a later one take effect. A timestamp in each key
+// would tell new keys from expired ones, but would rely on the client's clock. A full table takes
+// about 90 MiB.
 
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";
@@ -27,8 +28,8 @@ import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 import type { ReplyBudget } from "./reply_budget.ts";
 
 /**
- * Maximum number of keys that one entry drops because of their age. It takes a fraction of a
- * millisecond.
+ * Maximum number of expired idempotency keys that are dropped while one log entry is applied. That
+ * takes a fraction of a millisecond.
  */
 const AGED_MAX = 256;
 
@@ -37,7 +38,7 @@ interface CachedWrite {
   readonly encoded: EncodedReply;
   /** The size of the key, and of the keys and values in the reply. */
   readonly contentBytes: number;
-  /** Its position in the queue. */
+  /** The index of this entry in the table's `#queue`. */
   place: number;
   /** The replicated time of the first execution. */
   readonly atMs: number;
@@ -47,8 +48,8 @@ interface CachedWrite {
 export class IdempotencyTable {
   readonly #byKey = new Map<string, CachedWrite>();
   /**
-   * The entries from `#first` on, oldest first. A map has the same order, but to find its first entry
-   * it passes all deleted ones.
+   * The entries from index `#first` on, oldest first; dropped ones leave gaps. `#byKey` has the
+   * same order, but finding the first entry of a `Map` has to skip all deleted ones.
    */
   #queue: (CachedWrite | undefined)[] = [];
   #first = 0;
@@ -65,7 +66,10 @@ export class IdempotencyTable {
     return this.#memoryBytes;
   }
 
-  /** Whether a request with this key would not be executed. */
+  /**
+   * Whether the table has an unexpired reply for this key, so that a request with it would not be
+   * executed.
+   */
   has(key: string, clockMs: number): boolean {
     const kept = this.#byKey.get(key);
     return kept !== undefined && !isAged(kept, clockMs);
@@ -82,7 +86,8 @@ export class IdempotencyTable {
   /**
    * Caches the reply to a request for which `lookup` returned `fresh`.
    *
-   * @param options `budget` is null before version 3, when only keys and values count.
+   * @param options `budget` is null before version 3 of the state, where a fixed limit on the size
+   *   of keys and values applies instead.
    */
   record(
     key: string,
@@ -107,7 +112,10 @@ export class IdempotencyTable {
     return new CapturedKeys(this.#queue.filter((kept) => kept !== undefined));
   }
 
-  /** Appends a request of a snapshot. */
+  /**
+   * Appends an entry while a snapshot is restored. `atMs` is the replicated time of its first
+   * execution.
+   */
   restore(key: string, reply: CachedReply, atMs: number): void {
     this.#add(key, reply, atMs);
   }
@@ -156,21 +164,19 @@ export class IdempotencyTable {
   }
 }
 
-/** A copy of the table for a snapshot. */
+/** A copy of the idempotency table at one point in time, from which a snapshot is written. */
 export class CapturedKeys {
   readonly #kept: readonly CachedWrite[];
 
-  /** Takes requests that do not change any more. */
   constructor(kept: readonly CachedWrite[]) {
     this.#kept = kept;
   }
 
-  /** The number of items. */
   get size(): number {
     return this.#kept.length;
   }
 
-  /** Writes the request at `place`. The oldest is at 0. */
+  /** Writes the key, time and reply at index `place` into a snapshot. The oldest is at 0. */
   write(writer: ByteWriter, place: number): void {
     const kept = this.#kept[place]!;
     writer.byteString(kept.key);

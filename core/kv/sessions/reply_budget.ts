@@ -2,17 +2,23 @@
 
 import { LIMITS } from "../../limits.ts";
 
-/** Limits on the real size of replies. They act at apply, so they are equal on all replicas. */
+/**
+ * Limits on the memory of cached replies. They are enforced while entries are applied, so they must
+ * be equal on all replicas.
+ */
 export interface ReplyBudget {
-  /** Of all sessions. */
+  /** The limit for all sessions together. */
   readonly sessionsBytes: number;
-  /** Of one session, so that it does not displace all others. */
+  /** The limit for one session, so that it cannot evict all others. */
   readonly sessionBytes: number;
-  /** Of all idempotency keys. */
+  /** The limit for all idempotency keys together, with their replies. */
   readonly idempotencyBytes: number;
 }
 
-/** Returns the budget of a store. No user can delete replies, so they get a quarter of a quota at most. */
+/**
+ * Derives the limits of cached replies from the memory quota. Together they get at most a quarter
+ * of it, because users cannot delete them.
+ */
 export function replyBudgetOf(quotaBytes: number): ReplyBudget {
   return {
     sessionsBytes: Math.min(LIMITS.sessionsBytesMax, quotaBytes / 8),

@@ -27,12 +27,18 @@ interface SessionReply {
   readonly sequence: number;
   /** Null once the reply is dropped. The request still counts as executed. */
   readonly encoded: EncodedReply | null;
-  /** The size of its keys and values. It counts until another reply takes the place. */
+  /**
+   * The size of the keys and values in the reply. It still counts after the reply is dropped, until
+   * another reply takes the slot.
+   */
   readonly contentBytes: number;
 }
 
 interface Session {
-  /** A token, compared by identity. Only its holder may change the session in place, as in the tree. */
+  /**
+   * A copy-on-write token, compared by identity. The table changes the session in place only if
+   * this is its current token. Otherwise a snapshot may share the session.
+   */
   readonly owner: object;
   readonly id: number;
   lastUsedMs: number;
@@ -43,8 +49,8 @@ interface Session {
   /** The memory of the session and its replies. */
   memoryBytes: number;
   /**
-   * The result at `sequence % 64` is that of the sequence or of an older one. Older ones are never
-   * returned, since `lookup` rejects their sequences first.
+   * A ring buffer of replies, indexed by `sequence % 64`. A slot may still hold the reply to an
+   * older sequence. That one is never returned, since `lookup` rejects expired sequences first.
    */
   readonly replies: (SessionReply | undefined)[];
 }
@@ -83,14 +89,17 @@ export class SessionTable {
     this.#add(emptySession(id, { owner: this.#owner, lastUsedMs: clockMs }));
   }
 
-  /** Whether a request would be executed. This is no use of its session. */
+  /**
+   * Whether a request is new and its session is live, so that it would be executed. Unlike
+   * `lookup`, this does not refresh the session's idle time.
+   */
   isFresh({ session: id, sequence }: SessionRef, clockMs: number): boolean {
     const session = this.#sessions.get(id);
     return session !== undefined && !isIdle(session, clockMs) &&
       sequence >= firstSequenceOf(session) && replyOf(session, sequence) === undefined;
   }
 
-  /** Looks up a request. This counts as a use of its session. */
+  /** Looks up the cached reply to a request, and marks its session as just used. */
   lookup(ref: SessionRef, request: IncomingRequest): ReplyLookup {
     const { clockMs } = request;
     const known = this.#sessions.get(ref.session);
@@ -105,7 +114,8 @@ export class SessionTable {
   /**
    * Caches the reply to a request for which `lookup` returned `fresh`.
    *
-   * @param budget Null before version 3, when only keys and values count.
+   * @param budget Null before version 3 of the state, where a fixed limit on the size of keys and
+   *   values applies instead.
    */
   record(
     { session: id, sequence }: SessionRef,
@@ -145,12 +155,15 @@ export class SessionTable {
     return new CapturedSessions([...this.#sessions.values()]);
   }
 
-  /** Appends a session of a snapshot. */
+  /** Appends a session, still without its replies, while a snapshot is restored. */
   restore({ id, lastUsedMs, highestSequence }: SessionHead): void {
     this.#add({ ...emptySession(id, { owner: this.#owner, lastUsedMs }), highestSequence });
   }
 
-  /** Adds a reply of a snapshot to its session. Null stands for one that was dropped. */
+  /**
+   * Adds a reply to its session while a snapshot is restored. Null means that the request was
+   * executed, but its reply was dropped.
+   */
   restoreReply({ session: id, sequence }: SessionRef, reply: CachedReply | null): void {
     const kept = reply === null
       ? { sequence, encoded: null, contentBytes: 0 }
@@ -183,21 +196,22 @@ export class SessionTable {
   }
 }
 
-/** A copy of the table for a snapshot. */
+/** A copy of the session table at one point in time, from which a snapshot is written. */
 export class CapturedSessions {
   readonly #sessions: readonly Session[];
 
-  /** Takes sessions that do not change any more. */
   constructor(sessions: readonly Session[]) {
     this.#sessions = sessions;
   }
 
-  /** The number of items. */
   get size(): number {
     return this.#sessions.length;
   }
 
-  /** Yields writers of the head and of each reply of a session. The least recently used one is at 0. */
+  /**
+   * Yields functions that write one session into a snapshot: first its header, then each reply
+   * slot. `place` 0 is the least recently used session.
+   */
   *itemsOf(place: number): Generator<(writer: ByteWriter) => void> {
     const session = this.#sessions[place]!;
     yield (writer) => {
@@ -211,12 +225,18 @@ export class CapturedSessions {
   }
 }
 
-/** Reads the head of a session. A reply follows for each sequence that has not expired. */
+/**
+ * Reads the header of a session from a snapshot. A reply slot follows for each sequence number that
+ * has not expired.
+ */
 export function readSessionHead(reader: ByteReader): SessionHead {
   return { id: reader.varint(), lastUsedMs: reader.varint(), highestSequence: reader.varint() };
 }
 
-/** Stands in place of the flag of a reply that was dropped, from version 3 on. */
+/**
+ * In a snapshot, the first byte of a session's reply slot if the request was executed but its reply
+ * was dropped. Other slots begin with 0 or 1. Used from version 3 on.
+ */
 const DROPPED = 2;
 
 function writeReply(writer: ByteWriter, reply: SessionReply | undefined): void {
@@ -244,7 +264,7 @@ function sessionReplyOf(sequence: number, reply: CachedReply): SessionReply {
   return { sequence, encoded: encodeReply(reply), contentBytes: contentBytesOf(reply) };
 }
 
-/** Returns the lowest sequence that has not expired. */
+/** Returns the lowest sequence number that has not expired. A session remembers only the last 64. */
 export function firstSequenceOf({ highestSequence }: SessionHead): number {
   return Math.max(1, highestSequence - LIMITS.sessionAnswersMax + 1);
 }
@@ -267,7 +287,10 @@ function drop(session: Session, sequence: number): void {
   if (kept !== undefined) place(session, { ...kept, encoded: null });
 }
 
-/** Raises the highest sequence. Drops the replies that expire by it, which no snapshot would contain. */
+/**
+ * Raises the session's highest sequence number, and drops the replies that thereby expire, since a
+ * snapshot would not contain them either.
+ */
 function advance(session: Session, sequence: number): void {
   const last = Math.min(session.highestSequence, sequence - LIMITS.sessionAnswersMax);
   for (let expired = firstSequenceOf(session); expired <= last; expired++) drop(session, expired);

@@ -7,33 +7,48 @@ import { ETCD_LIMITS } from "../etcd/limits.ts";
 import { STORED_KEY_BYTES_MAX } from "../records/record.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 
-/** A frame ends with the item that makes it reach this size. */
+/**
+ * The target size of a snapshot frame. A frame is closed after the item that makes it reach this
+ * size.
+ */
 export const FRAME_BYTES = 65_536;
 
 /** Size of the length field of a frame. */
 export const FRAME_LENGTH_BYTES = 4;
 
-/** Most bytes of the tags, numbers and lengths of a record, a result or a reply. */
+/** Upper bound of the metadata (tags, numbers and lengths) in one encoded record, result or reply. */
 const NUMBERS_BYTES_MAX = 64;
 
-/** The largest cached reply, with its owner and its idempotency key. */
+/**
+ * Maximum size of an encoded cached reply, including its caller's credential and its idempotency
+ * key.
+ */
 export const REPLY_BYTES_MAX: number = LIMITS.commitAnswerBytesMax + FIELD_BYTES_MAX +
   LIMITS.idempotencyKeyBytesMax +
   (LIMITS.commitAnswerRecordsMax + LIMITS.commitOperationsMax + 1) * NUMBERS_BYTES_MAX;
 
-/** The largest item. A role, a token and the quotas are each at most as large as their command. */
+/**
+ * Maximum size of one item in a snapshot. A role, a token and the quotas are each at most as large
+ * as the command that set them.
+ */
 const ITEM_BYTES_MAX = Math.max(
   REPLY_BYTES_MAX,
   STORED_KEY_BYTES_MAX + ETCD_LIMITS.valueBytesMax + NUMBERS_BYTES_MAX,
   LIMITS.commandBytesMax,
 );
 
-/** Whether a frame of this version may end between the replies of a session. */
+/**
+ * Whether snapshots of this version of the state may split the replies of one session across
+ * frames.
+ */
 export function splitsSessions(version: number): boolean {
   return version >= STATE_VERSIONS.deadlines;
 }
 
-/** Returns the size of the largest content of a frame: almost a full one, and one more item. */
+/**
+ * Returns the maximum size of a frame's content: an almost full frame plus one more item. Before
+ * version 3, that item may be a whole session.
+ */
 export function frameBytesMax(version: number): number {
   return FRAME_BYTES + ITEM_BYTES_MAX * (splitsSessions(version) ? 1 : LIMITS.sessionAnswersMax);
 }

@@ -25,16 +25,22 @@ export class SectionReader {
   readonly #sections: { readonly name: SectionName; left: number }[];
   readonly #sessionIds = new Set<number>();
   readonly #idempotencyKeys = new Set<string>();
-  /** In order. */
+  /** The ids of the leases read so far, in ascending order. */
   readonly #leaseIds: number[] = [];
   readonly #auth = new AuthTable();
-  /** The replies of the last session that are still to come. */
+  /**
+   * The session that is being read, and the range of sequence numbers whose reply slots are still
+   * to come.
+   */
   #replies = { session: 0, sequence: 1, highestSequence: 0 };
   #keyLast = KEY_FIRST;
   #pastLast = { key: KEY_FIRST, endRevision: 0 };
   #deletedEnd: Key | null = KEY_FIRST;
 
-  /** Reads the counts that end the head. */
+  /**
+   * Reads the item count of each section from the end of the head frame. With a null `builder`, the
+   * snapshot is only validated.
+   */
   constructor(
     reader: ByteReader,
     { head, builder }: { readonly head: SnapshotHead; readonly builder: StateBuilder | null },
@@ -50,7 +56,10 @@ export class SectionReader {
     return this.#sections.length === 0;
   }
 
-  /** Reads the items of a frame, up to the end of their section. `content` has the reader's bytes. */
+  /**
+   * Reads the items of a frame, up to the end of their section. `content` is the frame that
+   * `reader` reads from.
+   */
   readFrame(reader: ByteReader, content: Uint8Array): void {
     const section = this.#sections[0]!;
     while (reader.remainingBytes > 0 && section.left > 0) {
@@ -191,7 +200,8 @@ export class SectionReader {
 
   #readAuth(reader: ByteReader): void {
     const change = readAuthChange(reader);
-    // Prefixes are most of a role's size, and no refusal depends on them.
+    // The copy for validation omits a role's prefixes: they are most of its size, and no check
+    // depends on them.
     const bare = change.kind === "put_role"
       ? { ...change, role: { ...change.role, read: [], write: [] } }
       : change;

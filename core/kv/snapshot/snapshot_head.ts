@@ -12,7 +12,10 @@ import type { KvState, TimeMark } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import { readStoreId, writeStoreId } from "../store_id.ts";
 
-/** The fields of the state that the head contains. From version 3 on, its marks are empty. */
+/**
+ * The fields of the state that a snapshot's first frame contains. From version 3 on, `marks` is
+ * empty here, because the marks have their own section.
+ */
 export type SnapshotHead = Pick<
   KvState,
   | "version"
@@ -45,15 +48,18 @@ const SECTIONS = {
   deletions: STATE_VERSIONS.resumableWatches,
 };
 
-/** A run of frames with items of one kind. */
+/** The name of a snapshot section, which is a series of frames with items of one kind. */
 export type SectionName = keyof typeof SECTIONS;
 
-/** Returns the sections of a version, in their order. */
+/** Returns the sections that a snapshot of this version of the state has, in their order. */
 export function sectionsOf(version: number): SectionName[] {
   return (Object.keys(SECTIONS) as SectionName[]).filter((name) => SECTIONS[name] <= version);
 }
 
-/** Writes a head, without the counts. */
+/**
+ * Writes the first frame of a snapshot, apart from the item counts of the sections, which the
+ * caller appends.
+ */
 export function writeHead(writer: ByteWriter, head: SnapshotHead): void {
   writer.u8(head.version);
   writer.varint(head.revision);
@@ -109,13 +115,13 @@ export function readHead(reader: ByteReader): SnapshotHead {
   };
 }
 
-/** Writes the time of a revision. */
+/** Writes a mark: a revision and its replicated time. */
 export function writeMark(writer: ByteWriter, { revision, timeMs }: TimeMark): void {
   writer.varint(revision);
   writer.varint(timeMs);
 }
 
-/** Reads the time of a revision. */
+/** Reads a mark: a revision and its replicated time. */
 export function readMark(reader: ByteReader): TimeMark {
   return { revision: reader.varint(), timeMs: reader.varint() };
 }

@@ -1,5 +1,5 @@
-// Builds a state from the items of a snapshot. It refuses nothing: all checks are the reader's, so a
-// snapshot that the reader accepts without a builder also loads.
+// Builds a state from the items of a snapshot. It validates nothing: the reader makes all checks,
+// so a snapshot that the reader accepts without a builder also loads.
 
 import type { AuthChange } from "../auth/auth_change.ts";
 import type { Author } from "../auth/author_table.ts";
@@ -16,7 +16,10 @@ import type { SessionHead } from "../sessions/session.ts";
 import { emptyState, type KvState, type TimeMark } from "../state.ts";
 import type { SnapshotHead } from "./snapshot_head.ts";
 
-/** Takes the items in the order of the snapshot. */
+/**
+ * Builds a `KvState` from the decoded items of a snapshot, which must be added in the snapshot's
+ * order.
+ */
 export class StateBuilder {
   readonly #state = emptyState();
   readonly #marks: TimeMark[] = [];
@@ -43,7 +46,10 @@ export class StateBuilder {
     this.#state.leases.set(lease);
   }
 
-  /** Adds a current record. Equal records have equal bytes, so the store keeps these as they are. */
+  /**
+   * Adds a current record. Its bytes are copied to the arena unchanged, since equal records have
+   * equal encodings.
+   */
   addRecord({ key, lease, modRevision }: KeyMetadata, bytes: Uint8Array): void {
     const { arena, records, leases } = this.#state;
     records.place(key, arena.add(bytes));
@@ -89,7 +95,10 @@ export class StateBuilder {
     return this.#state;
   }
 
-  /** Records the deletion of a key if no next version replaced its last past record. */
+  /**
+   * Adds a deletion to the change log if the last old version that was read ended without a newer
+   * version replacing it. `next` is the following old version in the snapshot.
+   */
   #noteDeletion(next: PastRecord | null): void {
     if (this.#pastLast === null) return;
     const { record: { key }, endRevision } = this.#pastLast;
@@ -97,13 +106,16 @@ export class StateBuilder {
     if (after?.modRevision !== endRevision) this.#noteChange(key, endRevision);
   }
 
-  /** Adds a change to the log, unless it is already swept. */
+  /** Adds a change to the change log, unless the sweep has already processed it. */
   #noteChange(key: Key, revision: number): void {
     if (!isSwept(this.#state, { key, revision })) this.#state.changes.add(revision, key);
   }
 }
 
-/** Whether the sweep has passed the change of a key at a revision. */
+/**
+ * Whether the sweep, which frees compacted versions, has already processed the change of `key` at
+ * `revision`.
+ */
 export function isSwept(
   { sweptRevision, sweptKey }: SnapshotHead,
   { key, revision }: { readonly key: Key; readonly revision: number },
