@@ -1,5 +1,6 @@
-// A database of Deno KV as a folder of the store. Its keys are paths there, in the order that Deno
-// gives them. Tuples and paths are binary strings.
+// Maps a Deno KV database to a folder (a key prefix) of the store. Each key, a tuple of parts,
+// becomes a path in that folder, and paths sort in the order that Deno gives the keys. Tuples and
+// paths are binary strings.
 //
 // ```text
 // ["users", "alice"]        deno/app/'users'/'alice'
@@ -9,10 +10,10 @@
 // false, true               false, true
 // ```
 //
-// A keyspace of its own would need its own history, roles, exports and pages. The price of sharing
-// one is a translation, which slows lists. Programs do not see keys of another form in their
-// folder, except through `count` and `deletePrefix`. A path may exceed the native API's limit on
-// keys; only Deno KV can then address it individually.
+// A separate keyspace would need its own history, roles, exports and pages. The price of sharing
+// one is that keys must be translated, which slows lists. Deno KV programs do not see keys of
+// another form in their folder, except through `count` and `deletePrefix`. A path may exceed the
+// native API's limit on keys; only Deno KV can then address it individually.
 
 import { isDatabaseName } from "../api/database_name.ts";
 import { fromHex, toHex } from "../bytes.ts";
@@ -26,12 +27,15 @@ import {
   splitTuple,
 } from "../kv_connect/tuple.ts";
 
-/** Returns the folder of a database, without its last slash. */
+/** Returns the key prefix of a Deno KV database, `deno/NAME`, without a trailing slash. */
 export function folderOfDatabase(name: string): string {
   return ROOT + name;
 }
 
-/** Returns the name of the database whose folder holds a key, or null. */
+/**
+ * Returns the name of the Deno KV database for a key of the form `deno/NAME/…`, and null for any
+ * other key.
+ */
 export function databaseOf(key: string): string | null {
   if (!key.startsWith(ROOT)) return null;
   const end = key.indexOf("/", ROOT.length);
@@ -40,8 +44,8 @@ export function databaseOf(key: string): string | null {
 }
 
 /**
- * Returns the position after the first slash from `start` on that ends a folder, or -1. A slash
- * within a string of a database's key ends none.
+ * Returns the position after the next slash at or after `start` that separates folders, or -1 if
+ * there is none. In a Deno KV key, a slash inside a quoted string part is not a separator.
  */
 export function endOfFolder(key: string, start: number): number {
   if (databaseOf(key) === null) return key.indexOf("/", start) + 1 || -1;
@@ -53,19 +57,28 @@ export function endOfFolder(key: string, start: number): number {
   return -1;
 }
 
-/** Returns each part of a tuple after a slash, or null if the bytes are no tuple. */
+/**
+ * Converts a tuple-encoded Deno KV key to its path in the store, such as `/'users'/'alice'`.
+ * Returns null if the bytes are not a valid tuple.
+ */
 export function pathOfTuple(tuple: string): string | null {
   const parts = splitTuple(tuple)?.map(textOfPart);
   return parts === undefined || parts.includes(null) ? null : ["", ...parts].join("/");
 }
 
-/** Returns the tuple of a path with at least one part, or null if the path has another form. */
+/**
+ * The inverse of {@linkcode pathOfTuple}: converts a path of at least one part to a tuple-encoded
+ * Deno KV key. Returns null if the path has another form.
+ */
 export function tupleOfPath(path: string): string | null {
   if (PLAIN_STRINGS.test(path)) return `\x02${path.slice(2, -1).replaceAll("'/'", "\0\x02")}\0`;
   return commonTupleOf(path) ?? anyTupleOf(path);
 }
 
-/** Translates a valid path of plain strings and numbers. Returns null for all others. */
+/**
+ * Fast path of `tupleOfPath` for paths of unescaped strings and numbers. Returns null for all
+ * others.
+ */
 function commonTupleOf(path: string): string | null {
   let tuple = "";
   COMMON_PART.lastIndex = 0;
@@ -81,7 +94,7 @@ function commonTupleOf(path: string): string | null {
   return tuple;
 }
 
-/** Translates any path, and validates it by translating the result back. */
+/** General case of `tupleOfPath`. It validates the path by converting the resulting tuple back. */
 function anyTupleOf(path: string): string | null {
   let tuple = "";
   for (const [, string, bytes, number, flag] of path.matchAll(PART)) {
@@ -114,6 +127,9 @@ function textOfPart(part: string): string | null {
 const ROOT = "deno/";
 const PLAIN = /^[)-~]*$/;
 const PLAIN_STRINGS = /^(?:\/'[)-.0-~]*')+$/;
-/** A string without escapes, or a number whose bytes have no trailing zero. */
+/**
+ * Matches one path part: a string without escapes, or a number whose hex bytes do not end in a zero
+ * byte.
+ */
 const COMMON_PART = /\/(?:'([)-~]*)'|(21(?:[\da-f]{2}){1,8})(?<!00)\(([^)]*)\))/y;
 const PART = /\/(?:'([^']*)'|\$((?:[\da-f]{2})*)|((?:[\da-f]{2})+)\([^)]*\)|(true|false))/gy;

@@ -10,22 +10,28 @@ import { parseNotation } from "./parse.ts";
 import { piecesOf } from "./print.ts";
 import { END, isPrimitive, type Token } from "./token.ts";
 
-/** A key of a database, or a prefix of its keys. */
+/** A key of a Deno KV database, or a prefix of such keys. */
 export interface DenoKey {
   /** The name of the database. */
   readonly database: string;
-  /** The parts, of which a prefix may have none. */
+  /** The parts of the key, such as `["users", 1]`. A prefix may have none. */
   readonly parts: readonly KeyPart[];
 }
 
-/** The database of a URL without a path. */
+/** The name of the database that a Deno KV client gets if its URL has no path. */
 export const DEFAULT_DATABASE = "default";
 
-/** The warning for a key of which {@linkcode isHiddenFromPrograms} holds. */
+/**
+ * The warning to show for a key that Deno KV programs cannot see
+ * ({@linkcode isHiddenFromPrograms}).
+ */
 export const HIDDEN_KEY_WARNING: string =
   'Programs of Deno KV cannot see this key. Their keys look like deno/NAME/["users", 1].';
 
-/** Returns the key that programs see for a key of the store, or null if they see none. */
+/**
+ * Converts a key of the store to the database and key parts that Deno KV programs see. Returns null
+ * if they cannot see the key.
+ */
 export function denoKeyOf(key: string): DenoKey | null {
   const database = databaseOf(key);
   if (database === null || key.length > STORED_KEY_BYTES_MAX || !key.isWellFormed()) return null;
@@ -33,17 +39,23 @@ export function denoKeyOf(key: string): DenoKey | null {
   return tuple === null ? null : { database, parts: decodeTuple(tuple)! };
 }
 
-/** Returns the key of the store for a key of a database. With a slash added, it is a prefix. */
+/**
+ * Converts a Deno KV key to the key under which the store keeps it. Append a slash to use it as a
+ * prefix.
+ */
 export function storedKeyOf({ database, parts }: DenoKey): string {
   return folderOfDatabase(database) + decodeUtf8(pathOfTuple(parts.map(encodePart).join(""))!);
 }
 
-/** Whether a key is in the folder of a database, in a form that its programs do not see. */
+/**
+ * Whether a key is under the prefix of a Deno KV database but is not a valid Deno KV key, so that
+ * programs do not see it.
+ */
 export function isHiddenFromPrograms(key: string): boolean {
   return databaseOf(key) !== null && denoKeyOf(key) === null;
 }
 
-/** Returns the parts of a key as a program writes them: `["users", 1]`. */
+/** Formats the parts of a Deno KV key as a program would write them: `["users", 1]`. */
 export function printParts(parts: readonly KeyPart[]): string {
   const start: Token = { kind: "array", length: parts.length, isSparse: false };
   const tokens = parts.map((part): Token =>
@@ -52,7 +64,10 @@ export function printParts(parts: readonly KeyPart[]): string {
   return [...piecesOf([start, ...tokens, END])].join("");
 }
 
-/** Returns any key of the store in one line that is safe to show. */
+/**
+ * Formats any key of the store as one line that is safe to display. A Deno KV key appears as
+ * `deno/app/["users", 1]`.
+ */
 export function printKey(key: string): string {
   const denoKey = denoKeyOf(key);
   if (denoKey === null) return printable(key);
@@ -62,8 +77,9 @@ export function printKey(key: string): string {
 /**
  * Parses `deno/app/["users", 1]`. Returns null for text that does not begin like that.
  *
- * @param database The database of `["users", 1]` alone, which is otherwise null too.
- * @throws {SyntaxError} if the text after the folder is no array of the parts of a key
+ * @param database The database to assume for text without a folder, such as `["users", 1]`. Without
+ *   it, such text gives null.
+ * @throws {SyntaxError} if the text after the folder is not an array of valid key parts
  */
 export function parseKey(text: string, database: string | null = null): DenoKey | null {
   const named = databaseOf(text);

@@ -19,7 +19,7 @@ import {
 } from "./token.ts";
 
 /**
- * Returns the tokens of a value.
+ * Parses a value in the human-readable notation, such as `{ visits: 3n }`, into tokens.
  *
  * @throws {SyntaxError} with the line and column of the mistake
  */
@@ -30,12 +30,15 @@ export function parseNotation(text: string): Token[] {
 class Parser {
   readonly #text: string;
   readonly #tokens: Token[] = [];
-  /** The ordinals of the objects with labels. */
+  /**
+   * Maps each label `<ref *n>` to the ordinal of its object, which is the number of objects before
+   * it.
+   */
   readonly #labels = new Map<string, number>();
   #ordinals = 0;
   #depth = 0;
   #at = 0;
-  /** The start of the text that was last tried, to which errors point. */
+  /** The position at which the parser last tried to match something. Errors report this position. */
   #triedAt = 0;
 
   constructor(text: string) {
@@ -211,7 +214,8 @@ class Parser {
     const [text, day = "", time] = this.#match(DATE) ?? [];
     if (text === undefined) return null;
     const timeMs = Date.parse(text);
-    // `Date.parse` takes 31 February, and a time without a zone as local.
+    // `Date.parse` accepts 31 February, and reads a time without a zone as local. Both are rejected
+    // here.
     const exists = !Number.isNaN(timeMs) && new Date(day).toISOString().startsWith(day);
     if (!exists || (time !== undefined && !/[Z+-]/.test(time))) {
       this.#fail("Expected a date such as 2026-01-31T12:00:00Z");

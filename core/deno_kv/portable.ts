@@ -1,7 +1,7 @@
-// Makes a serialized value readable for another runtime than the one that wrote it.
+// Adjusts a V8-serialized value so that a different runtime from the one that wrote it can read it.
 //
-// Node still reads no host object of Deno, and before version 24 no `Float16Array`. A value that
-// reaches `Deno.openKv` through `raftkv proxy` keeps Node's forms.
+// Some limits remain. Node cannot read Deno's host objects, or before version 24 a `Float16Array`.
+// A value that reaches `Deno.openKv` through `raftkv proxy` keeps its Node-specific encodings.
 
 import { DecodeError } from "../codec/decode_error.ts";
 import { isPrimitive, type Token } from "./token.ts";
@@ -10,8 +10,8 @@ import { V8Reader } from "./v8_reader.ts";
 import { V8Writer } from "./v8_writer.ts";
 
 /**
- * Returns a value with the label of format 15 instead of 16, which Node 20 to 24 refuse. The two differ
- * only in buffers beyond 4 GiB. The given bytes stay as they are.
+ * Returns a V8-serialized value with its header changed from format 16, which Node 20 to 24 refuse,
+ * to format 15. The two differ only for buffers above 4 GiB. The input is not modified.
  */
 export function asFormat15(serialized: Uint8Array): Uint8Array {
   if (serialized[1] !== 16) return serialized;
@@ -21,8 +21,9 @@ export function asFormat15(serialized: Uint8Array): Uint8Array {
 }
 
 /**
- * Returns a value without the forms that Node writes and `Deno.openKv` refuses: a typed array as a
- * host object, and an error with its stack last. A `Buffer` becomes a `Uint8Array`.
+ * Re-encodes a V8-serialized value without the encodings that Node writes and `Deno.openKv`
+ * refuses: a typed array as a host object, and an error with its stack last. A `Buffer` becomes a
+ * `Uint8Array`.
  */
 export function* withoutNodeForms(serialized: Uint8Array): Steps<Uint8Array> {
   if (serialized[1] !== 15) return serialized;

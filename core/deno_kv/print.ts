@@ -1,4 +1,4 @@
-// Prints a value of Deno KV in the notation for people, which is close to that of `console.log`.
+// Prints a value of Deno KV in a human-readable notation, which is close to that of `console.log`.
 // `parse.ts` reads it back. Characters that could control a terminal or reorder a line are escaped.
 //
 // ```text
@@ -18,20 +18,29 @@ import {
 } from "./token.ts";
 import { quotedPieces, STEP_BYTES } from "./v8_json.ts";
 
-/** Pieces of text. Each bracket and each `", "` between items is a piece of its own. */
+/**
+ * A generator of the text fragments of a printed value. Each bracket and each `", "` between items
+ * is a separate fragment, so that `layOut` can break lines there.
+ */
 export type Pieces = Generator<string, void, undefined>;
 
-/** The labels of the objects that occur more than once, by their ordinals. */
+/**
+ * For each object that occurs more than once in a value, maps its ordinal (the number of objects
+ * before it) to the `n` of its label `<ref *n>`.
+ */
 export type Labels = ReadonlyMap<number, number>;
 
-/** An object whose end has not been printed. */
+/** An object, array or other container that is still being printed. */
 interface Open {
   readonly start: Start;
-  /** The number of its items, properties, keys and values so far. */
+  /** The number of items, properties, or keys and values of a map, that were printed so far. */
   count: number;
 }
 
-/** Numbers the objects to which tokens refer, in the order of their first occurrence. */
+/**
+ * Assigns labels from 1 to the objects that `reference` tokens point to, in the order of their
+ * first occurrence.
+ */
 export function labelsOf(tokens: readonly Token[]): Labels {
   const ordinals = new Set<number>();
   for (const token of tokens) {
@@ -40,7 +49,10 @@ export function labelsOf(tokens: readonly Token[]): Labels {
   return new Map([...ordinals].sort((a, b) => a - b).map((ordinal, at) => [ordinal, at + 1]));
 }
 
-/** Yields the notation of a value in one line. No piece takes long to make. */
+/**
+ * Prints a value's tokens on one line, as fragments of text. Long strings are split, so that no
+ * fragment takes long to produce.
+ */
 export function* piecesOf(tokens: Iterable<Token>, labels: Labels = new Map()): Pieces {
   const opened: Open[] = [];
   let ordinal = 0;
@@ -69,7 +81,10 @@ export function* piecesOf(tokens: Iterable<Token>, labels: Labels = new Map()): 
   }
 }
 
-/** Joins pieces. An object that does not fit in its line gets a line for each of its items. */
+/**
+ * Joins the fragments of a printed value into lines of about `columns` characters. An object that
+ * does not fit in its line gets a line for each of its items.
+ */
 export function layOut(pieces: readonly string[], columns: number): string {
   const lines: string[] = [];
   let line = "";
@@ -98,7 +113,10 @@ export function layOut(pieces: readonly string[], columns: number): string {
   return [...lines, line].join("\n");
 }
 
-/** Returns the index of the piece that closes `start`, if all up to it fit in the columns. */
+/**
+ * Returns the index of the bracket that closes the one at `start`, if everything between them fits
+ * in `columns`. Otherwise returns null.
+ */
 function endWithin(
   pieces: readonly string[],
   { start, columns }: { readonly start: number; readonly columns: number },
@@ -113,12 +131,18 @@ function endWithin(
   return null;
 }
 
-/** Whether a line has only numbers, and the next piece is one. */
+/**
+ * Whether a line has only numbers so far and the next fragment is a number too, so that they may
+ * share the line.
+ */
 function continuesNumbers(line: string, next = ""): boolean {
   return NUMBERS.test(next) && NUMBERS.test(line);
 }
 
-/** Yields what comes before the next item of an object. Brackets wait for it: `{}` has no spaces. */
+/**
+ * Yields the opening bracket or the separator before a container's next item. The bracket is
+ * delayed until the first item, so that an empty object prints as `{}` without spaces.
+ */
 function* separatorPieces(open: Open): Pieces {
   const { kind } = open.start;
   if (open.count === 0) yield kind === "array" ? "[" : "{ ";
@@ -196,5 +220,8 @@ const CLOSERS: ReadonlySet<string> = new Set([" }", "]"]);
 const INDENT_LEVELS_MAX = 16;
 const IDENTIFIER = /^[A-Za-z_$][\w$]{0,255}$/;
 const NUMBERS = /^[-\d.n, ]+$/;
-/** Printable ASCII in which each slash is escaped. */
+/**
+ * Matches the source of a regular expression that can be printed as a `/…/` literal: printable
+ * ASCII in which each slash is escaped.
+ */
 const LITERAL = /^(?:[ -.0-[\]-~]|\\[ -~])+$/;

@@ -1,6 +1,6 @@
 /**
- * The properties of an object that a program of Deno KV has stored, without a runtime that could
- * deserialize it.
+ * Reads and removes the properties of an object that a Deno KV program has stored, without needing
+ * a runtime that can deserialize it.
  *
  * @module
  */
@@ -16,17 +16,26 @@ import { TAG } from "./v8_format.ts";
 import { V8Reader } from "./v8_reader.ts";
 import { v8OfTokens } from "./v8_writer.ts";
 
-/** A plain object in the store. */
+/** Access to the top-level properties of a stored Deno KV value that is a plain object. */
 export interface StoredObject {
-  /** Returns a property if it is no object. */
+  /** Returns the value of a property if it is a primitive, and otherwise undefined. */
   primitive(name: string): Primitive;
-  /** Returns a property as a value of its own, to show it; null if there is none. */
+  /**
+   * Returns a property encoded as a standalone value, for display. Null if it is missing, or refers
+   * to an object outside itself.
+   */
   property(name: string): EncodedValue | null;
-  /** Returns the object without those of some properties that are no objects. The rest is unchanged. */
+  /**
+   * Returns the encoded object without the named properties. Only those with primitive values are
+   * removed, and the rest is unchanged.
+   */
   without(names: readonly string[]): EncodedValue;
 }
 
-/** Returns the object in a value; null if the value is anything else. */
+/**
+ * Returns access to the properties of a stored value, in JSON or V8's format. Null if the value is
+ * not a plain object that can be read.
+ */
 export function storedObjectOf({ encoding, value }: EncodedValue): StoredObject | null {
   if (encoding === "text") return null;
   if (encoding === "json") return jsonObjectOf(JSON.parse(readUtf8(value)!));
@@ -61,15 +70,21 @@ function jsonObjectOf(json: unknown): StoredObject | null {
 /** A property of a serialized object. */
 interface Property {
   readonly name: string;
-  /** The tokens of its value. */
+  /** The tokens of the property's value. */
   readonly tokens: readonly Token[];
-  /** The number of objects before it, which references count. */
+  /**
+   * The number of objects that occur before this property. References identify an object by such a
+   * count.
+   */
   readonly ordinal: number;
   /** The serialized name and value. */
   readonly bytes: Uint8Array;
 }
 
-/** V8 ends an object with a tag and the number of its properties, which takes one byte up to here. */
+/**
+ * Maximum number of properties of a supported object. V8 ends an object with its number of
+ * properties, which fits in one byte up to this limit.
+ */
 const PROPERTIES_MAX = 127;
 
 function v8ObjectOf(serialized: Uint8Array): StoredObject | null {

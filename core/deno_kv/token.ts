@@ -1,10 +1,13 @@
-// A value of Deno KV as a sequence of tokens. V8's format, JSON and the notation for people are each
-// read into tokens or written from them. No object of the value is ever created.
+// A value of Deno KV as a sequence of tokens. V8's format, JSON and the human-readable notation are
+// each read into tokens or written from them. No object of the value is ever created.
 
-/** A value that is no object. */
+/** A JavaScript primitive that a Deno KV value can contain. */
 export type Primitive = string | number | bigint | boolean | null | undefined;
 
-/** A token. */
+/**
+ * One element of a Deno KV value in its flattened form: a primitive, the start or end of a
+ * container, a property name, and so on.
+ */
 export type Token =
   | Primitive
   | Start
@@ -14,12 +17,16 @@ export type Token =
   | { readonly kind: "name"; readonly name: string }
   /** Missing items of an array. */
   | { readonly kind: "holes"; readonly count: number }
-  /** An object that occurred before. `ordinal` counts the starts and leaves from 0. */
+  /**
+   * A reference to an object that occurred before. `ordinal` is its index among all `Start` and
+   * `Leaf` tokens, from 0.
+   */
   | { readonly kind: "reference"; readonly ordinal: number };
 
 /**
- * The start of an object, whose content follows up to its `end`. A map has keys and values in turn,
- * and an object of the runtime (`host`) has one value that describes it.
+ * The token that opens a container, whose content follows up to the matching `end`. A map has
+ * alternating keys and values. An object of the runtime (`host`), such as a `Blob`, has one value
+ * that describes it.
  */
 export type Start = { readonly kind: "object" | "map" | "set" | "host" } | ArrayStart | ErrorStart;
 
@@ -27,25 +34,31 @@ export type Start = { readonly kind: "object" | "map" | "set" | "host" } | Array
 export interface ArrayStart {
   /** The kind of token. */
   readonly kind: "array";
-  /** The number of its items and holes. */
+  /** The length of the array: its items and holes. */
   length: number;
-  /** Whether it may have holes. */
+  /** Whether the array may have holes. */
   isSparse: boolean;
 }
 
-/** The start of an error. Its content is its cause, if any. `stack` is known only at its end. */
+/**
+ * The start of an error. Its only content is its cause, if it has one. `stack` may be filled in as
+ * late as the `end` token.
+ */
 export interface ErrorStart {
   /** The kind of token. */
   readonly kind: "error";
-  /** Its class. */
+  /** The class of the error, such as `TypeError`. */
   name: ErrorName;
-  /** Its message, if it has one. */
+  /** The error's message, if it has one. */
   message?: string;
-  /** Its stack, if it has one. */
+  /** The error's stack trace, if it has one. */
   stack?: string;
 }
 
-/** An object without content. */
+/**
+ * An object that is a single token, because it contains no other values: a date, a regular
+ * expression, a boxed primitive or binary data.
+ */
 export type Leaf =
   | { readonly kind: "date"; readonly timeMs: number }
   | { readonly kind: "regexp"; readonly source: string; readonly flags: string }
@@ -53,13 +66,13 @@ export type Leaf =
   /** A buffer, or the part of one that a view shows. */
   | { readonly kind: "binary"; readonly type: BinaryType; readonly bytes: Uint8Array };
 
-/** The end of an object. */
+/** The token that closes the innermost open container. */
 export const END: Token = { kind: "end" };
 
-/** The deepest nesting of objects. */
+/** Maximum nesting depth of objects in a value that is read or parsed. */
 export const DEPTH_MAX = 1_000;
 
-/** The classes of errors. */
+/** The names of the error classes that V8's serialization preserves. */
 export const ERROR_NAMES = [
   "Error",
   "EvalError",
@@ -70,10 +83,13 @@ export const ERROR_NAMES = [
   "URIError",
 ] as const;
 
-/** The class of an error. */
+/** The name of an error class that V8's serialization preserves. */
 export type ErrorName = typeof ERROR_NAMES[number];
 
-/** The classes of binary data, each with the type of its elements in `DataView` and their size. */
+/**
+ * For each class of binary data: its element type, as the methods of `DataView` name it, and the
+ * element's size in bytes.
+ */
 export const ELEMENTS = {
   ArrayBuffer: ["Uint8", 1],
   Buffer: ["Uint8", 1],
@@ -92,10 +108,10 @@ export const ELEMENTS = {
   BigUint64Array: ["BigUint64", 8],
 } as const;
 
-/** A class of binary data. */
+/** The name of a class of binary data, such as `ArrayBuffer` or `Uint8Array`. */
 export type BinaryType = keyof typeof ELEMENTS;
 
-/** Whether a token is a value that is no object. */
+/** Whether a token is a primitive value, such as a string, a number or null. */
 export function isPrimitive(token: Token): token is Primitive {
   return typeof token !== "object" || token === null;
 }

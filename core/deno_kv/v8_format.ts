@@ -1,12 +1,18 @@
 // The tags of V8's serialization format, which `src/objects/value-serializer.cc` of V8 defines.
-// Those of numbers are in `../kv/records/deno_value.ts`.
+// The tags of numbers are in `../kv/records/deno_value.ts`.
 
 import type { BinaryType, ErrorName } from "./token.ts";
 
-/** The versions of the format whose tags are known to have these meanings. */
+/**
+ * The versions of V8's serialization format that the reader accepts, because their tags are known
+ * to match those in this file.
+ */
 export const VERSIONS: readonly number[] = [15, 16];
 
-/** The first byte of a value, and the last tag of a container. */
+/**
+ * The tag bytes of V8's serialization format: those that begin each type of value, and those that
+ * end containers.
+ */
 export const TAG = {
   padding: 0x00,
   undefined: 0x5f,
@@ -55,7 +61,10 @@ export const ERROR_CLASSES: ReadonlyMap<number, ErrorName> = new Map([
   [0x55, "URIError"],
 ]);
 
-/** The classes of views. `v8.serialize` of Node writes a view as a host object with its index here. */
+/**
+ * The classes of typed arrays and other buffer views. Node's `v8.serialize` writes a view as a host
+ * object, with its class as an index into this list.
+ */
 export const VIEW_TYPES: readonly BinaryType[] = [
   "Int8Array",
   "Uint8Array",
@@ -73,14 +82,20 @@ export const VIEW_TYPES: readonly BinaryType[] = [
   "Float16Array",
 ];
 
-/** V8's own tag for each of these classes. It has none for `Buffer`. */
+/**
+ * V8's own tag for each class in `VIEW_TYPES`, one character at the same index. V8 has none for
+ * `Buffer`.
+ */
 export const VIEW_TAGS = "bBCwWdDfF?BqQh";
 
 /** The flag of a view that extends to the end of a resizable buffer. */
 export const LENGTH_TRACKING = 1;
 
-/** The index of a host object of Deno, such as a `Blob`. */
+/**
+ * The number after the host tag that marks a host object of Deno, such as a `Blob`. Node has an
+ * index into `VIEW_TYPES` there.
+ */
 export const DENO_HOST = 0xffff_ffff;
 
-/** The flags of a regular expression, from the lowest bit on. */
+/** The flags of a regular expression, in the order of their bits in V8's format, from the lowest. */
 export const REGEXP_FLAGS = "gimyusldv";

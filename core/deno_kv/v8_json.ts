@@ -1,4 +1,4 @@
-// Converts between JSON and the values of Deno KV that JSON holds exactly.
+// Converts between JSON and the values of Deno KV that JSON can represent without loss.
 
 import { DecodeError } from "../codec/decode_error.ts";
 import { LIMITS, VALUE_DEPTH_MAX } from "../limits.ts";
@@ -6,20 +6,24 @@ import { STEP_WORK, type Steps } from "../steps.ts";
 import { END, isPrimitive, type Primitive, type Token } from "./token.ts";
 import { V8Reader } from "./v8_reader.ts";
 
-/** The bytes that a usual step translates. */
+/** About how many bytes of a value are converted in one step, after which the caller may pause. */
 export const STEP_BYTES = 8_192;
 
-/** A value as text. A well-formed string stands for itself, and any other value is JSON. */
+/**
+ * A Deno KV value in the readable form in which the store keeps it: a well-formed string as plain
+ * text, and any other value as JSON.
+ */
 export interface Readable {
-  /** The encoding in which the store keeps it. */
+  /** Whether `text` is the string itself or JSON. */
   readonly encoding: "text" | "json";
   /** The string, or the JSON. */
   readonly text: string;
 }
 
 /**
- * Returns a serialized value as text. Returns null if JSON would lose something of it, such as a date,
- * `undefined` or an object that occurs twice, if the JSON outgrows a value, or if the format is unknown.
+ * Converts a V8-serialized value to plain text or JSON, in steps. Returns null if JSON would lose
+ * something, such as a date, `undefined` or an object that occurs twice, if the JSON grows beyond
+ * the size limit of a value, or if the format is unknown.
  */
 export function* readableOfV8(bytes: Uint8Array): Steps<Readable | null> {
   try {
@@ -34,7 +38,7 @@ export function* readableOfV8(bytes: Uint8Array): Steps<Readable | null> {
   }
 }
 
-/** Passes the tokens of a value that `JSON.parse` has returned to a sink. */
+/** Converts a value from `JSON.parse` to tokens, and writes them to `sink`. */
 export function writeJsonValue(value: unknown, sink: { write(token: Token): void }): void {
   if (typeof value !== "object" || value === null) return sink.write(value as Primitive);
   if (Array.isArray(value)) {
@@ -50,12 +54,12 @@ export function writeJsonValue(value: unknown, sink: { write(token: Token): void
   sink.write(END);
 }
 
-/** Yields the JSON of a string in pieces, since escapes may make it six times as long. */
+/** Yields a string as quoted JSON in chunks, since escapes may make it six times as long. */
 export function* quotedPieces(text: string): Generator<string, void, undefined> {
   let start = 0;
   do {
     let end = start + STEP_BYTES;
-    // Each half of a surrogate pair would be escaped.
+    // A chunk must not end inside a surrogate pair, or each half would be escaped.
     if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end++;
     const quoted = JSON.stringify(text.slice(start, end));
     yield quoted.slice(start === 0 ? 0 : 1, end < text.length ? -1 : undefined);
@@ -64,7 +68,7 @@ export function* quotedPieces(text: string): Generator<string, void, undefined> 
 }
 
 function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
-  /** The JSON of the earlier steps, and the parts of this one. */
+  /** The JSON from the earlier steps. `parts` collects that of the current step. */
   let json = "";
   const parts: string[] = [];
   const closers: string[] = [];
@@ -99,7 +103,10 @@ function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
   }
 }
 
-/** Returns the JSON of a token that is no string or name, or null if JSON lacks it. */
+/**
+ * Returns the JSON of a token other than a string or a name, or null if JSON cannot represent it.
+ * Updates `closers`, the stack of pending closing brackets.
+ */
 function partOf(token: Token, closers: string[]): string | null {
   if (isPrimitive(token)) {
     const isNumber = Number.isFinite(token) && !Object.is(token, -0);

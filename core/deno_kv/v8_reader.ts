@@ -27,35 +27,53 @@ import {
   VIEW_TYPES,
 } from "./v8_format.ts";
 
-/** An object whose end has not been read. */
+/** An object, array or other container that is still being read. */
 interface Open {
   readonly start: Start;
-  /** The number of its properties or values so far, which V8 repeats at its end. */
+  /**
+   * The number of properties or values read so far. It is checked against the count that V8 writes
+   * at the container's end.
+   */
   count: number;
   /** The index of the next item of an array. */
   index: number;
 }
 
 /**
- * Reads the tokens of one serialized value. Its work and its tokens grow no faster than the bytes.
- * It throws a `DecodeError` if they are invalid, nest deeper than {@linkcode DEPTH_MAX}, have a
- * bigint of more than 8,192 bits, or show the same binary data many times.
+ * Reads one V8-serialized value as tokens. Its work and output are linear in the size of the input.
+ * It throws a `DecodeError` if the bytes are invalid, nest deeper than {@linkcode DEPTH_MAX}, have
+ * a bigint of more than 8,192 bits, or have many views of the same binary data.
  */
 export class V8Reader implements Iterable<Token> {
-  /** Whether it has read a form that only Node writes. */
+  /**
+   * Whether the reader has met an encoding that only Node writes: a typed array as a host object,
+   * or an error with its stack last.
+   */
   hasNodeForms = false;
   readonly #reader: ByteReader;
   readonly #open: Open[] = [];
-  /** For each id that V8 has given to an object: its ordinal, or the bytes of a buffer. */
+  /**
+   * Indexed by V8's object id, which references use: the object's ordinal among the tokens, or the
+   * bytes if it is an `ArrayBuffer`.
+   */
   readonly #objects: (number | Uint8Array)[] = [];
   #ordinals = 0;
   #isValueNext = true;
-  /** The token that was read together with the holes before it. */
+  /**
+   * The token to return next, if it had to be read ahead to find the number of array holes before
+   * it. Otherwise null.
+   */
   #queued: Token = null;
-  /** The binary data that further tokens may have. Views of one buffer could multiply it. */
+  /**
+   * The remaining budget for binary data in tokens. Without it, many views of one buffer could make
+   * the output far larger than the input.
+   */
   #binaryBytesLeft: number;
 
-  /** Reads the header. */
+  /**
+   * Starts reading a serialized value. Throws a `DecodeError` unless its header has a known format
+   * version.
+   */
   constructor(bytes: Uint8Array) {
     const reader = this.#reader = new ByteReader(bytes);
     this.#binaryBytesLeft = 4 * bytes.length + 65_536;
@@ -90,7 +108,10 @@ export class V8Reader implements Iterable<Token> {
     while (!this.isAtEnd) yield this.next();
   }
 
-  /** Reads the name, holes or end that come next in an object. Returns null if a value does. */
+  /**
+   * Reads the property name, array holes or end marker that come next in a container. Returns null
+   * if a value comes next.
+   */
   #beforeValue(open: Open): Token {
     const reader = this.#reader;
     const { start } = open;
@@ -239,7 +260,10 @@ export class V8Reader implements Iterable<Token> {
     return token;
   }
 
-  /** Reads the view that may follow a buffer. */
+  /**
+   * Returns the token for a buffer that was just read: the typed array or `DataView` over it if one
+   * follows, and otherwise the `ArrayBuffer`.
+   */
   #bufferOrView(buffer: Uint8Array): Leaf {
     const reader = this.#reader;
     if (!reader.skip(TAG.view)) {
@@ -292,7 +316,7 @@ export class V8Reader implements Iterable<Token> {
     const bytes = this.#reader.bytes();
     if (bytes.length % 2 === 1) this.#reader.fail("String has half a character");
     let text = "";
-    // The arguments of a call are on the stack, so a long string is built in pieces.
+    // The arguments of a call are on the stack, so a long string is built in chunks.
     for (let at = 0; at < bytes.length;) {
       const units = new Array<number>(Math.min(4_096, (bytes.length - at) / 2));
       for (let i = 0; i < units.length; i++, at += 2) units[i] = bytes[at]! | bytes[at + 1]! << 8;

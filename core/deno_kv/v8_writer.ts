@@ -20,25 +20,37 @@ import {
   VIEW_TYPES,
 } from "./v8_format.ts";
 
-/** An object whose end has not been written. */
+/** An object, array or other container that is still being written. */
 interface Open {
   readonly start: Start;
-  /** The number of its properties or values so far, which V8 repeats at its end. */
+  /**
+   * The number of properties or values written so far. V8's format has this count at the
+   * container's end.
+   */
   count: number;
   /** The index of the next item of an array. */
   index: number;
 }
 
-/** Serializes one value. An array's or an error's start must have its final fields. */
+/**
+ * Writes the tokens of one value in V8's serialization format. The start token of an array or an
+ * error must already have its final fields, such as `length` and `stack`.
+ */
 export class V8Writer {
   readonly #writer: ByteWriter;
   readonly #open: Open[] = [];
-  /** For each ordinal, the id that V8 gives to the object. */
+  /**
+   * Maps each object's ordinal among the tokens to the id by which V8's references name it. They
+   * differ because the buffer of a view has an id too.
+   */
   readonly #ids: number[] = [];
   #nextId = 0;
   #isNamed = false;
 
-  /** Writes the header. `room` is the expected size, or the memory to use. */
+  /**
+   * Starts a value by writing V8's header. `room` is the expected size in bytes, or a buffer to
+   * write into.
+   */
   constructor(room?: number | Uint8Array) {
     this.#writer = new ByteWriter(room);
     this.#writer.raw(V8_HEADER);
@@ -133,7 +145,7 @@ export class V8Writer {
   }
 }
 
-/** Serializes the tokens of one value. */
+/** Serializes the tokens of one value in V8's format. */
 export function v8OfTokens(tokens: Iterable<Token>): Uint8Array {
   const writer = new V8Writer();
   for (const token of tokens) writer.write(token);

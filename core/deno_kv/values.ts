@@ -1,4 +1,4 @@
-// The values of the store as the programs of Deno KV see them, in the notation for people.
+// Prints and parses stored values as Deno KV programs see them, in a human-readable notation.
 
 import { finishSteps } from "../steps.ts";
 import { bytesOf } from "../codec/byte_string.ts";
@@ -19,7 +19,7 @@ import { readableOfV8, writeJsonValue } from "./v8_json.ts";
 import { V8Reader } from "./v8_reader.ts";
 import { v8OfTokens } from "./v8_writer.ts";
 
-/** The form of a printed value. */
+/** Options for the layout and length of {@linkcode printValue}'s output. */
 export interface PrintOptions {
   /** The width at which objects are broken into lines; one line if not given. */
   readonly columns?: number;
@@ -32,7 +32,10 @@ export function isSerialized({ encoding, value }: EncodedValue): boolean {
   return encoding === "bytes" && unwrapOpaque(value).encoding === ENCODING.v8;
 }
 
-/** Returns a value as a program sees it. Returns null if {@linkcode V8Reader} refuses its bytes. */
+/**
+ * Formats a stored value as a Deno KV program sees it, in a notation close to that of
+ * `console.log`. Returns null if {@linkcode V8Reader} refuses its bytes.
+ */
 export function printValue(stored: EncodedValue, options: PrintOptions = {}): string | null {
   const { columns, lengthMax = Infinity } = options;
   const u64 = u64Of(stored);
@@ -54,8 +57,9 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
 }
 
 /**
- * Yields the text of {@linkcode printValue} in short pieces, for a search: without the labels of shared
- * objects and the elements of binary data. It ends early at bytes that {@linkcode V8Reader} refuses.
+ * Yields the text of {@linkcode printValue} in short chunks, for searching. It omits the labels of
+ * shared objects and the contents of binary data. It ends early at bytes that {@linkcode V8Reader}
+ * refuses.
  */
 export function* piecesOfValue(stored: EncodedValue): Generator<string, void, undefined> {
   try {
@@ -68,7 +72,8 @@ export function* piecesOfValue(stored: EncodedValue): Generator<string, void, un
 }
 
 /**
- * Parses a value, and returns what the store keeps when a program sets it.
+ * Parses a value in the notation of {@linkcode printValue}, and encodes it as the store would if a
+ * Deno KV program had set it.
  *
  * @throws {SyntaxError} if the text is not in the notation
  */
@@ -86,7 +91,10 @@ export function parseValue(text: string): EncodedValue {
   return readable !== null && u64Of(readable) === null ? readable : wrapOpaque(v8, ENCODING.v8);
 }
 
-/** Throws the engine's `SyntaxError` for an expression that would make the value unreadable. */
+/**
+ * Throws the engine's `SyntaxError` if a token is an invalid regular expression, which would make
+ * the stored value unreadable.
+ */
 function checkRegExp(token: Token): void {
   if (!isPrimitive(token) && token.kind === "regexp") new RegExp(token.source, token.flags);
 }

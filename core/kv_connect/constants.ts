@@ -14,10 +14,10 @@ export const MUTATION_TYPE = {
   deletePrefix: 100,
 } as const;
 
-/** The results of reads and writes. */
+/** The status codes in KV Connect's responses to reads, writes and watches. */
 export const STATUS = { unspecified: 0, success: 1, checkFailure: 2, writeDisabled: 5 } as const;
 
-/** The relations of checks. */
+/** The comparison operators of a check. `Check.relation` is an index into this list. */
 export const RELATIONS = ["=", "!=", "<", ">"] as const;
 
 /** The limits of one request. A key to read or watch may have one byte more than one to write. */

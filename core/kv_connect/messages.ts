@@ -1,12 +1,13 @@
-// The messages of KV Connect, versions 1 to 3. Keys and versionstamps are binary strings. Numbers from
-// 100 on are extensions of RaftKV, which other clients never send and skip when they read.
+// The messages of KV Connect, versions 1 to 3. Keys and versionstamps are binary strings. Field
+// numbers from 100 on are extensions of RaftKV, which other clients never send and skip when they
+// read.
 
 import { message, type MessageCodec } from "./protobuf.ts";
 import { REQUEST_MAX } from "./constants.ts";
 
-/** A value. */
+/** The value or operand of a mutation, with its encoding. */
 export interface KvValue {
-  /** Its bytes. */
+  /** The bytes of the value. */
   readonly data?: Uint8Array;
   /** One of {@linkcode ENCODING}. */
   readonly encoding?: number;
@@ -22,9 +23,9 @@ export interface KvEntry {
   readonly value?: Uint8Array;
   /** One of {@linkcode ENCODING}. */
   readonly encoding?: number;
-  /** The ten bytes that name its last write. */
+  /** The ten-byte versionstamp of the key's last write. */
   readonly versionstamp?: string;
-  /** Extension: the time at which it expires, if it does. */
+  /** RaftKV extension: the time at which the key expires, if it does. */
   readonly expireAtMs?: number;
 }
 
@@ -46,9 +47,9 @@ export interface ReadRange {
   readonly limit?: number;
   /** Whether to read from the end. */
   readonly reverse?: boolean;
-  /** Extension: whether to leave out the values. */
+  /** RaftKV extension: whether to leave out the values. */
   readonly keysOnly?: boolean;
-  /** Extension: whether to return the number of keys in place of entries. */
+  /** RaftKV extension: whether to return the number of keys in place of entries. */
   readonly countOnly?: boolean;
 }
 
@@ -67,20 +68,20 @@ export interface SnapshotRead {
   readonly ranges?: readonly ReadRange[];
 }
 
-/** Its codec. */
+/** The protobuf codec of {@linkcode SnapshotRead}. */
 export const SNAPSHOT_READ: MessageCodec<SnapshotRead> = message<SnapshotRead>({
   ranges: [1, READ_RANGE, REQUEST_MAX.ranges],
 });
 
-/** The content of a range. */
+/** The result of reading one range. */
 export interface ReadRangeOutput {
   /** The entries. */
   readonly values?: readonly KvEntry[];
-  /** Extension: the number of keys, with `countOnly`. */
+  /** RaftKV extension: the number of keys in the range, if the request had `countOnly`. */
   readonly count?: number;
 }
 
-/** Its codec. */
+/** The protobuf codec of {@linkcode ReadRangeOutput}. */
 export const READ_RANGE_OUTPUT: MessageCodec<ReadRangeOutput> = message<ReadRangeOutput>({
   values: [1, KV_ENTRY, Infinity],
   count: [100, "integer"],
@@ -88,7 +89,7 @@ export const READ_RANGE_OUTPUT: MessageCodec<ReadRangeOutput> = message<ReadRang
 
 /** The response to a read. */
 export interface SnapshotReadOutput {
-  /** One for each range of the request. */
+  /** One result for each range of the request. */
   readonly ranges?: readonly ReadRangeOutput[];
   /** Whether the read is linearizable. */
   readonly readIsStronglyConsistent?: boolean;
@@ -96,7 +97,7 @@ export interface SnapshotReadOutput {
   readonly status?: number;
 }
 
-/** Its codec. */
+/** The protobuf codec of {@linkcode SnapshotReadOutput}. */
 export const SNAPSHOT_READ_OUTPUT: MessageCodec<SnapshotReadOutput> = message<SnapshotReadOutput>({
   ranges: [1, READ_RANGE_OUTPUT, Infinity],
   readIsStronglyConsistent: [4, "bool"],
@@ -107,9 +108,15 @@ export const SNAPSHOT_READ_OUTPUT: MessageCodec<SnapshotReadOutput> = message<Sn
 export interface Check {
   /** The key. */
   readonly key?: string;
-  /** The versionstamp to compare with. An empty one is that of a missing key, and the smallest. */
+  /**
+   * The versionstamp to compare with. A missing key has the empty versionstamp, which is smaller
+   * than all others.
+   */
   readonly versionstamp?: string;
-  /** Extension: how the key's versionstamp must relate to it, as an index of {@linkcode RELATIONS}. */
+  /**
+   * RaftKV extension: how the key's versionstamp must compare to `versionstamp`, as an index into
+   * {@linkcode RELATIONS}.
+   */
   readonly relation?: number;
 }
 
@@ -129,11 +136,11 @@ export interface Mutation {
   readonly mutationType?: number;
   /** The time at which the key expires, by the client's clock; 0 and -1 for never. */
   readonly expireAtMs?: number;
-  /** The least result of a sum, in V8's format. */
+  /** The lower bound for the result of a sum, in V8's format. */
   readonly sumMin?: Uint8Array;
-  /** The greatest result of a sum, in V8's format. */
+  /** The upper bound for the result of a sum, in V8's format. */
   readonly sumMax?: Uint8Array;
-  /** Whether a sum stops at its bounds rather than fail. */
+  /** Whether a sum outside its bounds is clamped to them. Otherwise the write fails. */
   readonly sumClamp?: boolean;
 }
 
@@ -149,15 +156,18 @@ const MUTATION = message<Mutation>({
 
 /** A request to change keys if all checks hold. */
 export interface AtomicWrite {
-  /** The conditions. */
+  /** The conditions that must all hold for the mutations to be applied. */
   readonly checks?: readonly Check[];
   /** The changes. Each sees those before it. */
   readonly mutations?: readonly Mutation[];
-  /** The last of its messages for a queue, not decoded. */
+  /**
+   * The write's last `enqueue` item (a message for Deno KV's queue), still encoded. Absent if the
+   * write enqueues nothing.
+   */
   readonly enqueue?: Uint8Array;
 }
 
-/** Its codec. */
+/** The protobuf codec of {@linkcode AtomicWrite}. */
 export const ATOMIC_WRITE: MessageCodec<AtomicWrite> = message<AtomicWrite>({
   checks: [1, CHECK, REQUEST_MAX.checks],
   mutations: [2, MUTATION, REQUEST_MAX.mutations],
@@ -168,13 +178,13 @@ export const ATOMIC_WRITE: MessageCodec<AtomicWrite> = message<AtomicWrite>({
 export interface AtomicWriteOutput {
   /** One of {@linkcode STATUS}. */
   readonly status?: number;
-  /** The ten bytes that name the write. */
+  /** The ten-byte versionstamp of the write. */
   readonly versionstamp?: string;
   /** The indexes of the checks that do not hold. */
   readonly failedChecks?: readonly number[];
 }
 
-/** Its codec. */
+/** The protobuf codec of {@linkcode AtomicWriteOutput}. */
 export const ATOMIC_WRITE_OUTPUT: MessageCodec<AtomicWriteOutput> = message<AtomicWriteOutput>({
   status: [1, "integer"],
   versionstamp: [2, "binary"],
@@ -195,16 +205,19 @@ export interface Watch {
   readonly keys?: readonly WatchKey[];
 }
 
-/** Its codec. */
+/** The protobuf codec of {@linkcode Watch}. */
 export const WATCH: MessageCodec<Watch> = message<Watch>({
   keys: [1, WATCH_KEY, REQUEST_MAX.watchedKeys],
 });
 
 /** The state of a watched key. */
 export interface WatchKeyOutput {
-  /** Whether the message has its state. */
+  /**
+   * Whether this message carries the key's state. If so, a missing `entryIfChanged` means that the
+   * key does not exist.
+   */
   readonly changed?: boolean;
-  /** Its entry, if it exists. */
+  /** The key's entry, if `changed` is set and the key exists. */
   readonly entryIfChanged?: KvEntry;
 }
 
@@ -213,15 +226,18 @@ const WATCH_KEY_OUTPUT = message<WatchKeyOutput>({
   entryIfChanged: [2, KV_ENTRY],
 });
 
-/** A message of a watch. Its length comes before it as u32, little-endian; a length of 0 is a ping. */
+/**
+ * One message in the response stream of a watch. It is preceded by its length as a little-endian
+ * u32; a length of 0 is a ping.
+ */
 export interface WatchOutput {
   /** One of {@linkcode STATUS}. */
   readonly status?: number;
-  /** One for each key of the request, all at one revision. */
+  /** The state of each key of the request, all at one revision. */
   readonly keys?: readonly WatchKeyOutput[];
 }
 
-/** Its codec. */
+/** The protobuf codec of {@linkcode WatchOutput}. */
 export const WATCH_OUTPUT: MessageCodec<WatchOutput> = message<WatchOutput>({
   status: [1, "integer"],
   keys: [2, WATCH_KEY_OUTPUT, Infinity],

@@ -1,6 +1,6 @@
 // The part of Protocol Buffers (proto3) that KV Connect uses: integers, bytes and messages.
 //
-// It is our own, because `core/` and the clients import no package.
+// It is implemented here, because `core/` and the clients import no package.
 
 import { ByteReader } from "../codec/byte_reader.ts";
 import { ByteSlab } from "../codec/byte_slab.ts";
@@ -10,22 +10,31 @@ import { type Steps, workOfBytes } from "../steps.ts";
 
 /** Encodes and decodes one type of message. A field that is not there has its type's zero value. */
 export interface MessageCodec<Message> {
-  /** Encodes a message. Its integers are not negative. */
+  /** Encodes a message. Its integers must not be negative. */
   encode(message: Message): Uint8Array;
-  /** Encodes a large message. Before each message in it, it yields the work of that one. */
+  /**
+   * Encodes a large message in steps, so that the caller can pause. Before each item of a repeated
+   * message field, it yields the work of encoding that item.
+   */
   encodeInSteps(message: Message): Steps<Uint8Array>;
   /**
-   * Decodes a message, and skips unknown fields. Its bytes are views of `bytes`.
+   * Decodes a message, and skips unknown fields. Byte fields of the result are views of `bytes`.
    *
-   * @throws {DecodeError} if `bytes` contain none, or it has too many fields
+   * @throws {DecodeError} if `bytes` are not a valid message, or it has too many fields
    */
   decode(bytes: Uint8Array): Message;
 }
 
-/** `binary` is bytes as a binary string, and `packed` a list of integers. */
+/**
+ * The type of a protobuf field. `binary` is a bytes field that is decoded to a binary string, and
+ * `packed` is a packed list of integers.
+ */
 type FieldType = "integer" | "bool" | "bytes" | "binary" | "packed" | MessageCodec<unknown>;
 
-/** For each field its number, its type and, if it is repeated, the most repetitions. */
+/**
+ * Describes a protobuf message: for each field its number, its type and, if it is repeated, the
+ * maximum number of items.
+ */
 export type Schema<Message> = {
   readonly [Name in keyof Message]-?: readonly [number: number, type: FieldType, max?: number];
 };
@@ -41,13 +50,13 @@ interface Field {
   readonly name: string;
   readonly number: number;
   readonly type: Extract<FieldType, string> | Codec;
-  /** 0 unless it is repeated. */
+  /** The maximum number of items of a repeated field; 0 if the field is not repeated. */
   readonly max: number;
 }
 
 type Values = Record<string, unknown>;
 
-/** The number of fields that a message and its parts may still have. */
+/** How many more fields may be decoded. A message shares this budget with all messages nested in it. */
 interface FieldBudget {
   fields: number;
 }
@@ -63,7 +72,8 @@ class Codec implements MessageCodec<unknown> {
 
   encode(values: Values): Uint8Array {
     const sizes: number[] = [];
-    // The writer asks for the room of the longest integer before each.
+    // Reserves extra space, because the writer demands enough for the longest varint before it
+    // writes any.
     const writer = new ByteWriter(slab.reserve(this.#measure(values, sizes) + VARINT_BYTES_MAX));
     this.#write(writer, values, sizes.reverse());
     return slab.keep(writer.finish());
@@ -80,7 +90,10 @@ class Codec implements MessageCodec<unknown> {
     return this.read(bytes, { fields: FIELDS_MAX });
   }
 
-  /** Decodes a message that may be a part of another. */
+  /**
+   * Decodes a message, which may be nested in another, and subtracts its fields from the budget
+   * `left`.
+   */
   read(bytes: Uint8Array, left: FieldBudget): Values {
     const reader = new ByteReader(bytes);
     const values: Values = {};
@@ -102,7 +115,10 @@ class Codec implements MessageCodec<unknown> {
     return values;
   }
 
-  /** Returns the size of a message, and adds those of the messages in it in the order of writing. */
+  /**
+   * Returns the encoded size of a message. Appends the sizes of its nested messages to `sizes`, in
+   * the order in which they will be written.
+   */
   #measure(values: Values, sizes: number[]): number {
     let sum = 0;
     for (const { name, number, type, max } of this.#fields) {
@@ -223,7 +239,10 @@ function packedBytes(items: readonly number[]): number {
   return items.reduce((sum, item) => sum + varintBytes(item), 0);
 }
 
-/** Bounds the work for unknown and repeated fields. The largest write has 10,400 fields. */
+/**
+ * Maximum number of fields in a message, with all nested ones. It bounds the work for unknown and
+ * repeated fields. The largest write has 10,400 fields.
+ */
 const FIELDS_MAX = 16_384;
 const VARINT = 0;
 const DELIMITED = 2;

@@ -1,11 +1,14 @@
-// Deno's client repeats a request until it has the head of a response. A server that sends the head before
-// it starts a write therefore never gets that write twice.
+// Deno's KV client retries a request until it has received the headers of a response. A server that
+// sends the headers before it starts a write therefore never gets that write twice.
 
 import type { Outcome } from "../api/failures.ts";
 import { MUTATION_TYPE, STATUS } from "./constants.ts";
 import { ATOMIC_WRITE_OUTPUT, type AtomicWrite } from "./messages.ts";
 
-/** Whether a second execution of a write gives the same result and leaves the same values. */
+/**
+ * Whether a write is safe to retry: a second execution gives the same result and leaves the same
+ * values. That holds if it has no checks, sums or versionstamped keys.
+ */
 export function isRepeatable({ checks = [], mutations = [] }: AtomicWrite): boolean {
   const { sum, setVersionstampedKey } = MUTATION_TYPE;
   return checks.length === 0 &&
@@ -14,7 +17,10 @@ export function isRepeatable({ checks = [], mutations = [] }: AtomicWrite): bool
     );
 }
 
-/** Returns the body for a write that fails after the head. It has no field for a message. */
+/**
+ * Returns the response body for a write that fails after the response headers were sent. It holds
+ * only a status, since the protocol has no field for an error message.
+ */
 export function lateFailureOf(outcome: Outcome): Uint8Array {
   return ATOMIC_WRITE_OUTPUT.encode({
     status: outcome === "unknown" ? STATUS.unspecified : STATUS.writeDisabled,

@@ -1,14 +1,17 @@
-// The keys of Deno KV as binary strings, in the tuple encoding of FoundationDB. A key is its encoded
-// parts in a row. The order of the strings is the order of the keys.
+// The keys of Deno KV as binary strings, in the tuple encoding of FoundationDB. A key is the
+// concatenation of its encoded parts, and the encoded strings sort in the order of the keys.
 
 import { fromHex, toHex } from "../bytes.ts";
 import { bytesOf, toBinaryString } from "../codec/byte_string.ts";
 import { decodeUtf8, encodeUtf8 } from "../codec/utf8.ts";
 
-/** A part of a key. */
+/** One element of a Deno KV key, such as `"users"` or `1` in `["users", 1]`. */
 export type KeyPart = Uint8Array | string | number | bigint | boolean;
 
-/** The first byte of a part. That of an integer is `zero` plus or minus its length. */
+/**
+ * The first byte of an encoded key part, by type. For a bigint it is `zero` plus its length in
+ * bytes (counted up to 9), or minus that if it is negative.
+ */
 export const PART_TAG = {
   bytes: 0x01,
   string: 0x02,
@@ -18,10 +21,13 @@ export const PART_TAG = {
   true: 0x27,
 } as const;
 
-/** The size of an encoded number, with its tag. */
+/** The size of an encoded key part of type `number`, including its tag. */
 export const DOUBLE_PART_BYTES = 9;
 
-/** Encodes a part. Returns null for a bigint of more than 255 bytes. */
+/**
+ * Encodes one part of a Deno KV key as a binary string. Returns null for a bigint of more than 255
+ * bytes.
+ */
 export function encodePart(part: KeyPart): string | null {
   switch (typeof part) {
     case "string":
@@ -37,13 +43,16 @@ export function encodePart(part: KeyPart): string | null {
   }
 }
 
-/** Returns the parts of a key, or null if the bytes are no tuple. */
+/** Decodes a Deno KV key into its parts. Returns null if the bytes are not a valid tuple. */
 export function decodeTuple(tuple: string): KeyPart[] | null {
   const parts = splitTuple(tuple)?.map(decodePart);
   return parts?.every((part) => part !== null) ? parts : null;
 }
 
-/** Returns the encoded parts of a key, or null if one is truncated or of an unknown type. */
+/**
+ * Splits an encoded key into its parts, without decoding them. Returns null if a part is truncated
+ * or of an unknown type.
+ */
 export function splitTuple(tuple: string): string[] | null {
   const parts: string[] = [];
   for (let at = 0; at < tuple.length;) {
@@ -67,12 +76,18 @@ export function decodePart(part: string): KeyPart | null {
   return tag < PART_TAG.zero ? value + 1n - (1n << BigInt(4 * digits.length)) : value;
 }
 
-/** Returns the encoded string or byte array that holds a binary string. */
+/**
+ * Encodes a string or byte array as a key part: `tag`, then `content` with its zero bytes escaped,
+ * and a final zero byte.
+ */
 export function delimitedPart(tag: number, content: string): string {
   return `${char(tag)}${content.replaceAll("\0", "\0\xff")}\0`;
 }
 
-/** Returns the binary string in an encoded string or byte array. */
+/**
+ * The inverse of {@linkcode delimitedPart}: returns the content of an encoded string or byte array,
+ * as a binary string.
+ */
 export function contentOf(part: string): string {
   return part.slice(1, -1).replaceAll("\0\xff", "\0");
 }
@@ -121,7 +136,7 @@ function encodeInteger(value: bigint): string | null {
     : char(PART_TAG.zero + distance) + body;
 }
 
-/** Integers of this length or more have their length in a byte of its own. */
+/** A bigint of this many bytes or more has its length in an extra byte, instead of in its tag. */
 const LONG_BYTES = 9;
 const SIGN = 1n << 63n;
 const QUIET_NAN = 0x7ff8n << 48n;
