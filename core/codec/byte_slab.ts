@@ -10,7 +10,7 @@ const SLAB_BYTES = 65_536;
  * Size of the largest array that is put in a slab. A larger array gets its own buffer, which its
  * last user may free with `freeBytes`.
  */
-const PIECE_BYTES_MAX = 8_192;
+const SLAB_ARRAY_BYTES_MAX = 8_192;
 
 /**
  * Allocates small byte arrays as views of shared 64 KiB buffers (slabs). A slab stays in memory as
@@ -25,7 +25,7 @@ export class ByteSlab {
    * for the part that was passed to `keep`.
    */
   reserve(sizeBytesMax: number): Uint8Array {
-    if (sizeBytesMax > PIECE_BYTES_MAX) return transientBytes(sizeBytesMax);
+    if (sizeBytesMax > SLAB_ARRAY_BYTES_MAX) return transientBytes(sizeBytesMax);
     if (this.#used + sizeBytesMax > this.#slab.length) {
       this.#slab = new Uint8Array(SLAB_BYTES);
       this.#used = 0;
@@ -34,19 +34,19 @@ export class ByteSlab {
   }
 
   /**
-   * Marks `piece`, the start of the space from `reserve`, as allocated, so that it is not handed
-   * out again. Returns `piece`. Has no effect on any other array.
+   * Marks `array`, the start of the space from `reserve`, as allocated, so that it is not handed
+   * out again. Returns `array`. Has no effect on any other array.
    */
-  keep(piece: Uint8Array): Uint8Array {
-    const isOurs = piece.buffer === this.#slab.buffer && piece.byteOffset === this.#used;
-    if (isOurs) this.#used += piece.length;
-    return piece;
+  keep(array: Uint8Array): Uint8Array {
+    const isOurs = array.buffer === this.#slab.buffer && array.byteOffset === this.#used;
+    if (isOurs) this.#used += array.length;
+    return array;
   }
 
   /** Returns a copy of `bytes`, allocated from a slab if it is small. */
   copy(bytes: Uint8Array): Uint8Array {
-    const piece = this.keep(this.reserve(bytes.length));
-    piece.set(bytes);
-    return piece;
+    const array = this.keep(this.reserve(bytes.length));
+    array.set(bytes);
+    return array;
   }
 }

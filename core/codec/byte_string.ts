@@ -8,7 +8,7 @@ const CHUNK_BYTES = 4_096;
  * A scratch array of character codes. It is reused for the next chunk of the same size, because it
  * takes eight times as much memory as the string itself.
  */
-let lastUnits: number[] = [];
+let scratchCharCodes: number[] = [];
 
 /** Returns `bytes[start..end)` as a binary string. */
 export function toBinaryString(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
@@ -16,8 +16,8 @@ export function toBinaryString(bytes: Uint8Array, start = 0, end: number = bytes
   for (let from = start; from < end; from += CHUNK_BYTES) {
     const size = Math.min(CHUNK_BYTES, end - from);
     // `apply` is three times as fast with a plain array as with a typed array.
-    if (lastUnits.length !== size) lastUnits = new Array<number>(size);
-    const units = lastUnits;
+    if (scratchCharCodes.length !== size) scratchCharCodes = new Array<number>(size);
+    const units = scratchCharCodes;
     for (let i = 0; i < size; i++) units[i] = bytes[from + i]!;
     const chunk = String.fromCharCode.apply(null, units);
     text = from === start ? chunk : text + chunk;

@@ -14,11 +14,11 @@ export class ByteWriter {
   /**
    * Creates an empty writer.
    *
-   * @param room The expected size, or a buffer to write into. A larger one is allocated only if
+   * @param sizeOrBuffer The expected size, or a buffer to write into. A larger one is allocated only if
    *   needed.
    */
-  constructor(room: number | Uint8Array = 64) {
-    this.#buffer = typeof room === "number" ? new Uint8Array(room) : room;
+  constructor(sizeOrBuffer: number | Uint8Array = 64) {
+    this.#buffer = typeof sizeOrBuffer === "number" ? new Uint8Array(sizeOrBuffer) : sizeOrBuffer;
   }
 
   /** Number of bytes written. */

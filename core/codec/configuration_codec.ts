@@ -56,8 +56,8 @@ export function writeConfiguration(writer: ByteWriter, configuration: Configurat
     const replaces = candidate?.replaces ?? null;
     writer.u8(
       (voters.includes(id) ? VOTER : 0) | (votersOutgoing.includes(id) ? OUTGOING : 0) |
-        (learners.includes(id) ? LEARNER : 0) | (candidate === undefined ? 0 : CANDIDATE) |
-        (replaces === null ? 0 : REPLACES) | (incarnation === undefined ? 0 : MET),
+        (learners.includes(id) ? LEARNER : 0) | (candidate === undefined ? 0 : PENDING_VOTER) |
+        (replaces === null ? 0 : REPLACES) | (incarnation === undefined ? 0 : HAS_INCARNATION),
     );
     if (replaces !== null) writer.text(replaces);
     if (incarnation !== undefined) writer.text(incarnation);
@@ -93,8 +93,8 @@ export function readConfiguration(reader: ByteReader): Configuration {
     if (holds(OUTGOING)) votersOutgoing.push(id);
     if (holds(LEARNER)) learners.push(id);
     const replaces = holds(REPLACES) ? readNodeId(reader) : null;
-    if (holds(CANDIDATE)) candidates.push({ id, replaces });
-    members.push(holds(MET) ? { id, url, incarnation: reader.text() } : { id, url });
+    if (holds(PENDING_VOTER)) candidates.push({ id, replaces });
+    members.push(holds(HAS_INCARNATION) ? { id, url, incarnation: reader.text() } : { id, url });
   }
   const configuration = { members, voters, votersOutgoing, learners, candidates };
   return index === null ? configuration : { ...configuration, index };
@@ -102,12 +102,12 @@ export function readConfiguration(reader: ByteReader): Configuration {
 
 function checkRoles(roles: number, reader: ByteReader): void {
   const holds = (role: number) => (roles & role) !== 0;
-  if (roles >= 2 * MET || (!holds(VOTER) && !holds(OUTGOING) && !holds(LEARNER))) {
+  if (roles >= 2 * HAS_INCARNATION || (!holds(VOTER) && !holds(OUTGOING) && !holds(LEARNER))) {
     reader.fail("Member has no known role");
   }
   if (holds(VOTER) && holds(LEARNER)) reader.fail("Member is both a voter and a learner");
-  if (holds(CANDIDATE) && !holds(LEARNER)) reader.fail("Pending voter is not a learner");
-  if (holds(REPLACES) && !holds(CANDIDATE)) {
+  if (holds(PENDING_VOTER) && !holds(LEARNER)) reader.fail("Pending voter is not a learner");
+  if (holds(REPLACES) && !holds(PENDING_VOTER)) {
     reader.fail("Member replaces another, but is not a pending voter");
   }
 }
@@ -117,9 +117,9 @@ const VERSION_INDEXED = 2;
 const VOTER = 1;
 const OUTGOING = 2;
 const LEARNER = 4;
-const CANDIDATE = 8;
+const PENDING_VOTER = 8;
 const REPLACES = 16;
-const MET = 32;
+const HAS_INCARNATION = 32;
 const MEMBER_BYTES_MIN = 4;
 
 function checkEncodable(configuration: Configuration): void {

@@ -9,7 +9,7 @@ const ESCAPE_FIRST = 0xdc00;
  * Matches a UTF-8 lead byte with the right number of continuation bytes, or else any single
  * non-ASCII byte.
  */
-const SEQUENCE =
+const NON_ASCII_SEQUENCE =
   /[\xc0-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf7][\x80-\xbf]{3}|[\x80-\xff]/g;
 
 /**
@@ -18,7 +18,10 @@ const SEQUENCE =
  */
 export function escapeBytes(binary: string): string {
   const escape = (byte: string) => String.fromCharCode(ESCAPE_FIRST + byte.charCodeAt(0));
-  return binary.replace(SEQUENCE, (bytes) => decodeUtf8(bytes) ?? bytes.replace(/./gs, escape));
+  return binary.replace(
+    NON_ASCII_SEQUENCE,
+    (bytes) => decodeUtf8(bytes) ?? bytes.replace(/./gs, escape),
+  );
 }
 
 /**

@@ -26,10 +26,10 @@ export interface DecodeFailure {
 
 /** Encodes a message. */
 export function encodeMessage(message: Message): Uint8Array {
-  const writer = new ByteWriter(messages.reserve(sizeBytesExpected(message)));
+  const writer = new ByteWriter(messageSlab.reserve(sizeBytesExpected(message)));
   writer.u8(VERSION);
   MESSAGE.write(writer, message);
-  return messages.keep(writer.finish());
+  return messageSlab.keep(writer.finish());
 }
 
 /**
@@ -83,7 +83,7 @@ function sizeBytesExpected(message: Message): number {
  * Shared memory for encoded messages until they are sent. Allocating a buffer for each message
  * would take longer than encoding it.
  */
-const messages = new ByteSlab();
+const messageSlab = new ByteSlab();
 
 const VERSION = 1;
 const SMALL_MESSAGE_BYTES = 64;

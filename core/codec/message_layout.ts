@@ -125,7 +125,7 @@ const readIndexOrNull: Layout<ReadIndex | null> = {
  * A member as a membership change names it: without `incarnation`, which the leader learns when the
  * member connects.
  */
-type Requested<M extends Member> = Omit<M, "incarnation">;
+type WithoutIncarnation<M extends Member> = Omit<M, "incarnation">;
 
 const adminRequest = union<AdminRequest, "kind">({
   key: "kind",
@@ -135,10 +135,12 @@ const adminRequest = union<AdminRequest, "kind">({
     tag: 1,
     fields: {
       change: struct({
-        add: list(struct<Requested<NewMember>>({ id, url: text, votes: flag, replaces: idOrNull })),
+        add: list(
+          struct<WithoutIncarnation<NewMember>>({ id, url: text, votes: flag, replaces: idOrNull }),
+        ),
         remove: list(id),
         promote: list(id),
-        move: list(struct<Requested<Member>>({ id, url: text })),
+        move: list(struct<WithoutIncarnation<Member>>({ id, url: text })),
       }),
       expectedIndex: nullable(varint),
     },

@@ -16,7 +16,7 @@ export function utf8SizeBytes(text: string): number {
   for (let at = 0; at < text.length;) {
     const point = codePointAt(text, at);
     at += point > 0xffff ? 2 : 1;
-    size += sizeOfPoint(point);
+    size += sizeOfCodePoint(point);
   }
   return size;
 }
@@ -31,7 +31,7 @@ export function writeUtf8(text: string, target: Uint8Array): void {
   for (let at = 0; at < text.length;) {
     const point = codePointAt(text, at);
     at += point > 0xffff ? 2 : 1;
-    const size = sizeOfPoint(point);
+    const size = sizeOfCodePoint(point);
     if (size === 1) {
       target[to++] = point;
       continue;
@@ -49,9 +49,9 @@ export function readUtf8(bytes: Uint8Array): string | null {
   let units: number[] = [];
   for (let at = 0; at < bytes.length;) {
     const lead = bytes[at]!;
-    const size = sizeOfLead(lead);
+    const size = sequenceLengthOf(lead);
     if (size === 0 || at + size > bytes.length) return null;
-    const point = size === 1 ? lead : readPoint(bytes, at, size);
+    const point = size === 1 ? lead : readCodePoint(bytes, at, size);
     if (point < 0) return null;
     if (point > 0xffff) units.push(0xd800 + ((point - 0x1_0000) >>> 10), 0xdc00 + (point & 0x3ff));
     else units.push(point);
@@ -90,9 +90,9 @@ const LEAD_BITS = [0xc0, 0xe0, 0xf0];
  * The smallest code points that need 2, 3 and 4 bytes. A smaller one in that many bytes is an
  * overlong form, which is invalid.
  */
-const POINT_MIN = [0x80, 0x800, 0x1_0000];
+const CODE_POINT_MIN = [0x80, 0x800, 0x1_0000];
 
-function readPoint(bytes: Uint8Array, at: number, size: number): number {
+function readCodePoint(bytes: Uint8Array, at: number, size: number): number {
   let point = bytes[at]! & (0xff >>> (size + 1));
   for (let i = 1; i < size; i++) {
     const byte = bytes[at + i]!;
@@ -100,17 +100,17 @@ function readPoint(bytes: Uint8Array, at: number, size: number): number {
     point = (point << 6) | (byte & 0x3f);
   }
   const isSurrogate = point >= 0xd800 && point <= 0xdfff;
-  return isSurrogate || point > 0x10_ffff || point < POINT_MIN[size - 2]! ? -1 : point;
+  return isSurrogate || point > 0x10_ffff || point < CODE_POINT_MIN[size - 2]! ? -1 : point;
 }
 
 /** Returns the length of a sequence with this lead byte; 0 if it is not a lead byte. */
-function sizeOfLead(lead: number): number {
+function sequenceLengthOf(lead: number): number {
   if (lead < 0x80) return 1;
   if (lead < 0xc2 || lead > 0xf4) return 0;
   return lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
 }
 
-function sizeOfPoint(point: number): number {
+function sizeOfCodePoint(point: number): number {
   return point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x1_0000 ? 3 : 4;
 }
 

@@ -72,30 +72,30 @@ export function pathOfTuple(tuple: string): string | null {
  */
 export function tupleOfPath(path: string): string | null {
   if (PLAIN_STRINGS.test(path)) return `\x02${path.slice(2, -1).replaceAll("'/'", "\0\x02")}\0`;
-  return commonTupleOf(path) ?? anyTupleOf(path);
+  return tupleOfSimplePath(path) ?? tupleOfAnyPath(path);
 }
 
 /**
  * Fast path of `tupleOfPath` for paths of unescaped strings and numbers. Returns null for all
  * others.
  */
-function commonTupleOf(path: string): string | null {
+function tupleOfSimplePath(path: string): string | null {
   let tuple = "";
-  COMMON_PART.lastIndex = 0;
+  SIMPLE_PART.lastIndex = 0;
   do {
-    const [text, string, hex = "", number] = COMMON_PART.exec(path) ?? [];
+    const [text, string, hex = "", number] = SIMPLE_PART.exec(path) ?? [];
     if (text === undefined) return null;
     const part = string === undefined
       ? fromHex(hex).padEnd(DOUBLE_PART_BYTES, "\0")
       : `\x02${string}\0`;
     if (string === undefined && `${decodePart(part)}` !== number) return null;
     tuple += part;
-  } while (COMMON_PART.lastIndex < path.length);
+  } while (SIMPLE_PART.lastIndex < path.length);
   return tuple;
 }
 
 /** General case of `tupleOfPath`. It validates the path by converting the resulting tuple back. */
-function anyTupleOf(path: string): string | null {
+function tupleOfAnyPath(path: string): string | null {
   let tuple = "";
   for (const [, string, bytes, number, flag] of path.matchAll(PART)) {
     if (string !== undefined) {
@@ -131,5 +131,5 @@ const PLAIN_STRINGS = /^(?:\/'[)-.0-~]*')+$/;
  * Matches one path part: a string without escapes, or a number whose hex bytes do not end in a zero
  * byte.
  */
-const COMMON_PART = /\/(?:'([)-~]*)'|(21(?:[\da-f]{2}){1,8})(?<!00)\(([^)]*)\))/y;
+const SIMPLE_PART = /\/(?:'([)-~]*)'|(21(?:[\da-f]{2}){1,8})(?<!00)\(([^)]*)\))/y;
 const PART = /\/(?:'([^']*)'|\$((?:[\da-f]{2})*)|((?:[\da-f]{2})+)\([^)]*\)|(true|false))/gy;

@@ -7,7 +7,7 @@ import { STORED_KEY_BYTES_MAX } from "../kv/records/record.ts";
 import { decodeTuple, encodePart, type KeyPart } from "../kv_connect/tuple.ts";
 import { databaseOf, folderOfDatabase, pathOfTuple, tupleOfPath } from "./key_path.ts";
 import { parseNotation } from "./parse.ts";
-import { piecesOf } from "./print.ts";
+import { printFragments } from "./print.ts";
 import { END, isPrimitive, type Token } from "./token.ts";
 
 /** A key of a Deno KV database, or a prefix of such keys. */
@@ -61,7 +61,7 @@ export function printParts(parts: readonly KeyPart[]): string {
   const tokens = parts.map((part): Token =>
     typeof part === "object" ? { kind: "binary", type: "Uint8Array", bytes: part } : part
   );
-  return [...piecesOf([start, ...tokens, END])].join("");
+  return [...printFragments([start, ...tokens, END])].join("");
 }
 
 /**

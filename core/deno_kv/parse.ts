@@ -39,7 +39,7 @@ class Parser {
   #depth = 0;
   #at = 0;
   /** The position at which the parser last tried to match something. Errors report this position. */
-  #triedAt = 0;
+  #errorPosition = 0;
 
   constructor(text: string) {
     this.#text = text;
@@ -86,7 +86,7 @@ class Parser {
     else if (error !== undefined) this.#error({ kind: "error", name: error });
     else if (name === "Map" || name === "Set") this.#collection(name === "Map" ? "map" : "set");
     else if (name === "HostObject") this.#host();
-    else if (BOXES.includes(name)) this.#object(this.#boxed(name));
+    else if (BOXED_CLASSES.includes(name)) this.#object(this.#boxed(name));
     else this.#fail(`Unknown class ${name}; a string needs quotes`);
     return true;
   }
@@ -149,7 +149,7 @@ class Parser {
   }
 
   #collection(kind: "map" | "set"): void {
-    this.#match(SIZE);
+    this.#match(SIZE_ANNOTATION);
     this.#expect("{");
     this.#container({ kind }, () => {
       this.#value();
@@ -186,7 +186,7 @@ class Parser {
     const set = view[`set${element}`] as (at: 0, value: unknown, isLittleEndian: true) => void;
     const get: (at: 0, isLittleEndian: true) => unknown = view[`get${element}`];
     const bytes: number[] = [];
-    this.#match(SIZE);
+    this.#match(SIZE_ANNOTATION);
     this.#expect("[");
     this.#items("]", () => {
       const value = this.#primitive();
@@ -245,8 +245,10 @@ class Parser {
       return Number(this.#match(NUMBER)?.[0] ?? this.#fail("Expected a value"));
     }
     // A byte has fewer than three decimal digits.
-    const value = digits.length > 3 * BIGINT_BYTES_MAX ? BIGINT_END : BigInt(digits);
-    if (value >= BIGINT_END || -value >= BIGINT_END) this.#fail("A bigint has at most 8,192 bits");
+    const value = digits.length > 3 * BIGINT_BYTES_MAX ? BIGINT_LIMIT : BigInt(digits);
+    if (value >= BIGINT_LIMIT || -value >= BIGINT_LIMIT) {
+      this.#fail("A bigint has at most 8,192 bits");
+    }
     return value;
   }
 
@@ -285,11 +287,11 @@ class Parser {
 
   #skipSpace(): number {
     while (this.#text.charCodeAt(this.#at) <= 0x20) this.#at++;
-    return this.#triedAt = this.#at;
+    return this.#errorPosition = this.#at;
   }
 
   #fail(reason: string): never {
-    const lines = this.#text.slice(0, this.#triedAt).split("\n");
+    const lines = this.#text.slice(0, this.#errorPosition).split("\n");
     throw new SyntaxError(`${reason} (line ${lines.length}, column ${lines.at(-1)!.length + 1})`);
   }
 }
@@ -299,8 +301,8 @@ function isIndex(name: string): boolean {
 }
 
 const ARRAY_LENGTH_MAX = 2 ** 32 - 1;
-const BIGINT_END = 1n << BigInt(8 * BIGINT_BYTES_MAX);
-const BOXES = ["String", "Number", "BigInt", "Boolean"];
-const SIZE = /\(\d+\)/y;
+const BIGINT_LIMIT = 1n << BigInt(8 * BIGINT_BYTES_MAX);
+const BOXED_CLASSES = ["String", "Number", "BigInt", "Boolean"];
+const SIZE_ANNOTATION = /\(\d+\)/y;
 const NUMBER = /NaN|-?(?:Infinity|\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)/y;
 const DATE = /((?:[+-]\d\d)?\d{4}-\d\d-\d\d)(T[\d:.]+(?:Z|[+-]\d\d:\d\d)?)?/y;

@@ -16,13 +16,13 @@ import {
   type Start,
   type Token,
 } from "./token.ts";
-import { quotedPieces, STEP_BYTES } from "./v8_json.ts";
+import { quotedChunks, STEP_BYTES } from "./v8_json.ts";
 
 /**
  * A generator of the text fragments of a printed value. Each bracket and each `", "` between items
  * is a separate fragment, so that `layOut` can break lines there.
  */
-export type Pieces = Generator<string, void, undefined>;
+export type Fragments = Generator<string, void, undefined>;
 
 /**
  * For each object that occurs more than once in a value, maps its ordinal (the number of objects
@@ -31,7 +31,7 @@ export type Pieces = Generator<string, void, undefined>;
 export type Labels = ReadonlyMap<number, number>;
 
 /** An object, array or other container that is still being printed. */
-interface Open {
+interface OpenContainer {
   readonly start: Start;
   /** The number of items, properties, or keys and values of a map, that were printed so far. */
   count: number;
@@ -53,21 +53,21 @@ export function labelsOf(tokens: readonly Token[]): Labels {
  * Prints a value's tokens on one line, as fragments of text. Long strings are split, so that no
  * fragment takes long to produce.
  */
-export function* piecesOf(tokens: Iterable<Token>, labels: Labels = new Map()): Pieces {
-  const opened: Open[] = [];
+export function* printFragments(tokens: Iterable<Token>, labels: Labels = new Map()): Fragments {
+  const opened: OpenContainer[] = [];
   let ordinal = 0;
   let isNamed = false;
   for (const token of tokens) {
     if (!isPrimitive(token) && token.kind === "end") {
-      yield* endPieces(opened.pop()!);
+      yield* endFragments(opened.pop()!);
       continue;
     }
     const open = opened.at(-1);
-    if (open !== undefined && !isNamed) yield* separatorPieces(open);
+    if (open !== undefined && !isNamed) yield* separatorFragments(open);
     isNamed = false;
-    if (isPrimitive(token)) yield* primitivePieces(token);
+    if (isPrimitive(token)) yield* primitiveFragments(token);
     else if (token.kind === "name") {
-      yield* IDENTIFIER.test(token.name) ? [token.name] : primitivePieces(token.name);
+      yield* IDENTIFIER.test(token.name) ? [token.name] : primitiveFragments(token.name);
       yield ": ";
       isNamed = true;
     } else if (token.kind === "holes") {
@@ -76,7 +76,7 @@ export function* piecesOf(tokens: Iterable<Token>, labels: Labels = new Map()): 
     else {
       const label = labels.get(ordinal++);
       if (label !== undefined) yield `<ref *${label}> `;
-      yield* objectPieces(token, opened);
+      yield* objectFragments(token, opened);
     }
   }
 }
@@ -85,7 +85,7 @@ export function* piecesOf(tokens: Iterable<Token>, labels: Labels = new Map()): 
  * Joins the fragments of a printed value into lines of about `columns` characters. An object that
  * does not fit in its line gets a line for each of its items.
  */
-export function layOut(pieces: readonly string[], columns: number): string {
+export function layOut(fragments: readonly string[], columns: number): string {
   const lines: string[] = [];
   let line = "";
   let depth = 0;
@@ -93,19 +93,20 @@ export function layOut(pieces: readonly string[], columns: number): string {
     lines.push(line);
     line = "  ".repeat(Math.min(depth += step, INDENT_LEVELS_MAX));
   };
-  for (let at = 0; at < pieces.length; at++) {
-    const piece = pieces[at]!;
-    if (OPENERS.has(piece)) {
-      const end = endWithin(pieces, { start: at, columns: columns - line.length });
-      line += end === null ? piece.trim() : pieces.slice(at, end + 1).join("");
+  for (let at = 0; at < fragments.length; at++) {
+    const fragment = fragments[at]!;
+    if (OPENERS.has(fragment)) {
+      const end = closerWithinColumns(fragments, { start: at, columns: columns - line.length });
+      line += end === null ? fragment.trim() : fragments.slice(at, end + 1).join("");
       if (end === null) breakLine(1);
       else at = end;
-    } else if (CLOSERS.has(piece)) {
+    } else if (CLOSERS.has(fragment)) {
       breakLine(-1);
-      line += piece.trim();
-    } else if (piece !== ", ") line += piece;
-    else if (line.length < columns - 8 && continuesNumbers(line, pieces[at + 1])) line += piece;
-    else {
+      line += fragment.trim();
+    } else if (fragment !== ", ") line += fragment;
+    else if (line.length < columns - 8 && continuesNumbers(line, fragments[at + 1])) {
+      line += fragment;
+    } else {
       line += ",";
       breakLine(0);
     }
@@ -117,16 +118,16 @@ export function layOut(pieces: readonly string[], columns: number): string {
  * Returns the index of the bracket that closes the one at `start`, if everything between them fits
  * in `columns`. Otherwise returns null.
  */
-function endWithin(
-  pieces: readonly string[],
+function closerWithinColumns(
+  fragments: readonly string[],
   { start, columns }: { readonly start: number; readonly columns: number },
 ): number | null {
   let left = columns;
-  for (let at = start, depth = 0; at < pieces.length; at++) {
-    const piece = pieces[at]!;
-    if ((left -= piece.length) < 0) return null;
-    if (OPENERS.has(piece)) depth++;
-    else if (CLOSERS.has(piece) && --depth === 0) return at;
+  for (let at = start, depth = 0; at < fragments.length; at++) {
+    const fragment = fragments[at]!;
+    if ((left -= fragment.length) < 0) return null;
+    if (OPENERS.has(fragment)) depth++;
+    else if (CLOSERS.has(fragment) && --depth === 0) return at;
   }
   return null;
 }
@@ -143,7 +144,7 @@ function continuesNumbers(line: string, next = ""): boolean {
  * Yields the opening bracket or the separator before a container's next item. The bracket is
  * delayed until the first item, so that an empty object prints as `{}` without spaces.
  */
-function* separatorPieces(open: Open): Pieces {
+function* separatorFragments(open: OpenContainer): Fragments {
   const { kind } = open.start;
   if (open.count === 0) yield kind === "array" ? "[" : "{ ";
   else yield kind === "map" && open.count % 2 === 1 ? " => " : ", ";
@@ -151,16 +152,16 @@ function* separatorPieces(open: Open): Pieces {
   open.count++;
 }
 
-function* endPieces({ start, count }: Open): Pieces {
+function* endFragments({ start, count }: OpenContainer): Fragments {
   if (start.kind === "array") return yield count === 0 ? "[]" : "]";
   if (start.kind === "error" && start.stack !== undefined) {
     yield* [count === 0 ? "{ " : ", ", "stack: "];
-    yield* primitivePieces(start.stack);
+    yield* primitiveFragments(start.stack);
   } else if (count === 0) return yield "{}";
   yield " }";
 }
 
-function* objectPieces(token: Start | Leaf, opened: Open[]): Pieces {
+function* objectFragments(token: Start | Leaf, opened: OpenContainer[]): Fragments {
   switch (token.kind) {
     case "date": {
       const date = new Date(token.timeMs);
@@ -168,30 +169,32 @@ function* objectPieces(token: Start | Leaf, opened: Open[]): Pieces {
     }
     case "regexp": {
       const { source, flags } = token;
-      if (source.length < STEP_BYTES && LITERAL.test(source)) return yield `/${source}/${flags}`;
+      if (source.length < STEP_BYTES && REGEXP_LITERAL_SOURCE.test(source)) {
+        return yield `/${source}/${flags}`;
+      }
       yield "RegExp(";
-      yield* primitivePieces(source);
+      yield* primitiveFragments(source);
       return yield `, "${flags}")`;
     }
     case "boxed":
-      yield `${BOXES[typeof token.value as keyof typeof BOXES]}(`;
-      yield* primitivePieces(token.value);
+      yield `${BOXED_CLASSES[typeof token.value as keyof typeof BOXED_CLASSES]}(`;
+      yield* primitiveFragments(token.value);
       return yield ")";
     case "binary":
-      return yield* binaryPieces(token);
+      return yield* binaryFragments(token);
     case "error":
       opened.push({ start: token, count: token.message === undefined ? 0 : 1 });
       yield `${token.name} `;
       if (token.message === undefined) return;
       yield* ["{ ", "message: "];
-      return yield* primitivePieces(token.message);
+      return yield* primitiveFragments(token.message);
     default:
       opened.push({ start: token, count: 0 });
       if (token.kind !== "object" && token.kind !== "array") yield `${CLASSES[token.kind]} `;
   }
 }
 
-function* binaryPieces({ type, bytes }: Leaf & { readonly kind: "binary" }): Pieces {
+function* binaryFragments({ type, bytes }: Leaf & { readonly kind: "binary" }): Fragments {
   const [element, sizeBytes] = ELEMENTS[type];
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const get: (at: number, isLittleEndian: true) => number | bigint = view[`get${element}`];
@@ -203,9 +206,9 @@ function* binaryPieces({ type, bytes }: Leaf & { readonly kind: "binary" }): Pie
   yield bytes.length === 0 ? "[]" : "]";
 }
 
-function* primitivePieces(value: Primitive): Pieces {
+function* primitiveFragments(value: Primitive): Fragments {
   if (typeof value !== "string" || value.length <= STEP_BYTES) return yield printPrimitive(value);
-  for (const piece of quotedPieces(value)) yield printableJsonText(piece);
+  for (const fragment of quotedChunks(value)) yield printableJsonText(fragment);
 }
 
 function printPrimitive(value: Primitive): string {
@@ -214,7 +217,7 @@ function printPrimitive(value: Primitive): string {
 }
 
 const CLASSES = { map: "Map", set: "Set", host: "HostObject" };
-const BOXES = { string: "String", number: "Number", bigint: "BigInt", boolean: "Boolean" };
+const BOXED_CLASSES = { string: "String", number: "Number", bigint: "BigInt", boolean: "Boolean" };
 const OPENERS: ReadonlySet<string> = new Set(["{ ", "["]);
 const CLOSERS: ReadonlySet<string> = new Set([" }", "]"]);
 const INDENT_LEVELS_MAX = 16;
@@ -224,4 +227,4 @@ const NUMBERS = /^[-\d.n, ]+$/;
  * Matches the source of a regular expression that can be printed as a `/…/` literal: printable
  * ASCII in which each slash is escaped.
  */
-const LITERAL = /^(?:[ -.0-[\]-~]|\\[ -~])+$/;
+const REGEXP_LITERAL_SOURCE = /^(?:[ -.0-[\]-~]|\\[ -~])+$/;

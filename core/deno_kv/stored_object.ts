@@ -102,7 +102,7 @@ function v8ObjectOf(serialized: Uint8Array): StoredObject | null {
     },
     property(name) {
       const property = named(name);
-      return property === undefined ? null : detached(property);
+      return property === undefined ? null : encodeStandalone(property);
     },
     // Only objects have ordinals, so the references of the other properties stay valid.
     without(names) {
@@ -129,19 +129,19 @@ function* propertiesIn(reader: V8Reader, serialized: Uint8Array): Generator<Prop
       tokens.push(token);
       if (isPrimitive(token)) continue;
       if (token.kind === "end") depth--;
-      if (STARTS.includes(token.kind)) depth++;
-      if (STARTS.includes(token.kind) || LEAVES.includes(token.kind)) objects++;
+      if (CONTAINER_KINDS.includes(token.kind)) depth++;
+      if (CONTAINER_KINDS.includes(token.kind) || LEAF_KINDS.includes(token.kind)) objects++;
     } while (depth > 0);
     const bytes = serialized.subarray(start, reader.offsetBytes);
     yield { name: key.name, tokens, ordinal, bytes };
   }
 }
 
-const STARTS: readonly string[] = ["object", "array", "map", "set", "error", "host"];
-const LEAVES: readonly string[] = ["date", "regexp", "boxed", "binary"];
+const CONTAINER_KINDS: readonly string[] = ["object", "array", "map", "set", "error", "host"];
+const LEAF_KINDS: readonly string[] = ["date", "regexp", "boxed", "binary"];
 
 /** Serializes the value of a property alone. Returns null if it refers to an object outside of it. */
-function detached({ tokens, ordinal }: Property): EncodedValue | null {
+function encodeStandalone({ tokens, ordinal }: Property): EncodedValue | null {
   const own: Token[] = [];
   for (const token of tokens) {
     if (isPrimitive(token) || token.kind !== "reference") own.push(token);

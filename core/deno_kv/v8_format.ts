@@ -95,7 +95,7 @@ export const LENGTH_TRACKING = 1;
  * The number after the host tag that marks a host object of Deno, such as a `Blob`. Node has an
  * index into `VIEW_TYPES` there.
  */
-export const DENO_HOST = 0xffff_ffff;
+export const DENO_HOST_INDEX = 0xffff_ffff;
 
 /** The flags of a regular expression, in the order of their bits in V8's format, from the lowest. */
 export const REGEXP_FLAGS = "gimyusldv";

@@ -55,7 +55,7 @@ export function writeJsonValue(value: unknown, sink: { write(token: Token): void
 }
 
 /** Yields a string as quoted JSON in chunks, since escapes may make it six times as long. */
-export function* quotedPieces(text: string): Generator<string, void, undefined> {
+export function* quotedChunks(text: string): Generator<string, void, undefined> {
   let start = 0;
   do {
     let end = start + STEP_BYTES;
@@ -86,9 +86,9 @@ function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
       parts.push(part);
     } else if (text.length <= STEP_BYTES) parts.push(JSON.stringify(text));
     else {
-      for (const piece of quotedPieces(text)) {
+      for (const chunk of quotedChunks(text)) {
         yield STEP_WORK;
-        json += parts.splice(0).join("") + piece;
+        json += parts.splice(0).join("") + chunk;
         if (json.length > LIMITS.valueBytesMax) return null;
       }
     }

@@ -16,7 +16,7 @@ import {
   type Token,
 } from "./token.ts";
 import {
-  DENO_HOST,
+  DENO_HOST_INDEX,
   ERROR_CLASSES,
   ERROR_TAG,
   LENGTH_TRACKING,
@@ -28,7 +28,7 @@ import {
 } from "./v8_format.ts";
 
 /** An object, array or other container that is still being read. */
-interface Open {
+interface OpenContainer {
   readonly start: Start;
   /**
    * The number of properties or values read so far. It is checked against the count that V8 writes
@@ -51,7 +51,7 @@ export class V8Reader implements Iterable<Token> {
    */
   hasNodeForms = false;
   readonly #reader: ByteReader;
-  readonly #open: Open[] = [];
+  readonly #open: OpenContainer[] = [];
   /**
    * Indexed by V8's object id, which references use: the object's ordinal among the tokens, or the
    * bytes if it is an `ArrayBuffer`.
@@ -112,7 +112,7 @@ export class V8Reader implements Iterable<Token> {
    * Reads the property name, array holes or end marker that come next in a container. Returns null
    * if a value comes next.
    */
-  #beforeValue(open: Open): Token {
+  #beforeValue(open: OpenContainer): Token {
     const reader = this.#reader;
     const { start } = open;
     switch (start.kind) {
@@ -142,7 +142,7 @@ export class V8Reader implements Iterable<Token> {
     return null;
   }
 
-  #inArray(open: Open, { length, isSparse }: ArrayStart): Token {
+  #inArray(open: OpenContainer, { length, isSparse }: ArrayStart): Token {
     if (!isSparse && open.index < length) {
       open.index++;
       return null;
@@ -162,7 +162,7 @@ export class V8Reader implements Iterable<Token> {
     return { kind: "holes", count };
   }
 
-  #name(open: Open, key: string | number): Token {
+  #name(open: OpenContainer, key: string | number): Token {
     open.count++;
     this.#isValueNext = true;
     return { kind: "name", name: `${key}` };
@@ -220,7 +220,7 @@ export class V8Reader implements Iterable<Token> {
       }
       case TAG.host: {
         const index = reader.varint();
-        if (index === DENO_HOST) return this.#start({ kind: "host" });
+        if (index === DENO_HOST_INDEX) return this.#start({ kind: "host" });
         this.hasNodeForms = true;
         return this.#object(this.#binary(VIEW_TYPES[index], reader.bytes()));
       }

@@ -11,7 +11,7 @@ import {
   type Token,
 } from "./token.ts";
 import {
-  DENO_HOST,
+  DENO_HOST_INDEX,
   ERROR_CLASSES,
   ERROR_TAG,
   REGEXP_FLAGS,
@@ -21,7 +21,7 @@ import {
 } from "./v8_format.ts";
 
 /** An object, array or other container that is still being written. */
-interface Open {
+interface OpenContainer {
   readonly start: Start;
   /**
    * The number of properties or values written so far. V8's format has this count at the
@@ -38,21 +38,21 @@ interface Open {
  */
 export class V8Writer {
   readonly #writer: ByteWriter;
-  readonly #open: Open[] = [];
+  readonly #open: OpenContainer[] = [];
   /**
    * Maps each object's ordinal among the tokens to the id by which V8's references name it. They
    * differ because the buffer of a view has an id too.
    */
   readonly #ids: number[] = [];
   #nextId = 0;
-  #isNamed = false;
+  #isAfterName = false;
 
   /**
-   * Starts a value by writing V8's header. `room` is the expected size in bytes, or a buffer to
+   * Starts a value by writing V8's header. `sizeOrBuffer` is the expected size in bytes, or a buffer to
    * write into.
    */
-  constructor(room?: number | Uint8Array) {
-    this.#writer = new ByteWriter(room);
+  constructor(sizeOrBuffer?: number | Uint8Array) {
+    this.#writer = new ByteWriter(sizeOrBuffer);
     this.#writer.raw(V8_HEADER);
   }
 
@@ -72,7 +72,7 @@ export class V8Writer {
     switch (token.kind) {
       case "name":
         open!.count++;
-        this.#isNamed = true;
+        this.#isAfterName = true;
         return writePrimitive(writer, token.name);
       case "holes":
         open!.index += token.count;
@@ -94,9 +94,9 @@ export class V8Writer {
     return this.#writer.finish();
   }
 
-  #beforeValue(open: Open | undefined): void {
-    if (this.#isNamed || open === undefined) {
-      this.#isNamed = false;
+  #beforeValue(open: OpenContainer | undefined): void {
+    if (this.#isAfterName || open === undefined) {
+      this.#isAfterName = false;
       return;
     }
     const { start } = open;
@@ -196,7 +196,7 @@ function writeStart(writer: ByteWriter, start: Start): void {
     return writer.varint(start.length);
   }
   writer.u8(TAG[start.kind]);
-  if (start.kind === "host") writer.varint(DENO_HOST);
+  if (start.kind === "host") writer.varint(DENO_HOST_INDEX);
   if (start.kind === "error") writeErrorFields(writer, start);
 }
 
@@ -209,7 +209,7 @@ function writeErrorFields(writer: ByteWriter, error: ErrorStart): void {
   }
 }
 
-function writeEnd(writer: ByteWriter, { start, count }: Open): void {
+function writeEnd(writer: ByteWriter, { start, count }: OpenContainer): void {
   if (start.kind === "host") return;
   if (start.kind === "error") return writer.u8(ERROR_TAG.end);
   if (start.kind !== "array") writer.u8(END_TAGS[start.kind]);

@@ -13,7 +13,7 @@ import {
 } from "../kv/records/deno_value.ts";
 import { ENCODING } from "../kv_connect/constants.ts";
 import { parseNotation } from "./parse.ts";
-import { labelsOf, layOut, piecesOf } from "./print.ts";
+import { labelsOf, layOut, printFragments } from "./print.ts";
 import { isPrimitive, type Token } from "./token.ts";
 import { readableOfV8, writeJsonValue } from "./v8_json.ts";
 import { V8Reader } from "./v8_reader.ts";
@@ -47,13 +47,13 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
     if (error instanceof DecodeError) return null;
     throw error;
   }
-  const pieces: string[] = [];
+  const fragments: string[] = [];
   let length = 0;
-  for (const piece of piecesOf(tokens, labelsOf(tokens))) {
-    pieces.push(piece);
-    if ((length += piece.length) > lengthMax) break;
+  for (const fragment of printFragments(tokens, labelsOf(tokens))) {
+    fragments.push(fragment);
+    if ((length += fragment.length) > lengthMax) break;
   }
-  return columns === undefined ? pieces.join("") : layOut(pieces, columns);
+  return columns === undefined ? fragments.join("") : layOut(fragments, columns);
 }
 
 /**
@@ -64,7 +64,7 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
 export function* piecesOfValue(stored: EncodedValue): Generator<string, void, undefined> {
   try {
     yield* u64Of(stored) === null
-      ? piecesOf(withoutBytes(tokensOf(stored)))
+      ? printFragments(withoutBytes(tokensOf(stored)))
       : [printValue(stored)!];
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;

@@ -28,7 +28,7 @@ export {
   type WatchOutput,
 } from "./messages.ts";
 export type { MessageCodec } from "./protobuf.ts";
-export { isRepeatable, lateFailureOf } from "./repetition.ts";
+export { isRepeatable, lateFailureOf } from "./retries.ts";
 export {
   contentOf,
   decodePart,

@@ -71,7 +71,7 @@ export function decodePart(part: string): KeyPart | null {
   if (tag === PART_TAG.bytes) return bytesOf(contentOf(part));
   if (tag === PART_TAG.double) return decodeDouble(part);
   if (tag === PART_TAG.false || tag === PART_TAG.true) return tag === PART_TAG.true;
-  const digits = toHex(part.slice(Math.abs(tag - PART_TAG.zero) === LONG_BYTES ? 2 : 1));
+  const digits = toHex(part.slice(Math.abs(tag - PART_TAG.zero) === LONG_INTEGER_BYTES ? 2 : 1));
   const value = BigInt(`0x0${digits}`);
   return tag < PART_TAG.zero ? value + 1n - (1n << BigInt(4 * digits.length)) : value;
 }
@@ -103,9 +103,9 @@ function endOfPart(tuple: string, at: number): number {
   if (tag === PART_TAG.false || tag === PART_TAG.true) return at + 1;
   if (tag === PART_TAG.double) return at + DOUBLE_PART_BYTES;
   const distance = tag - PART_TAG.zero;
-  if (distance === LONG_BYTES) return at + 2 + tuple.charCodeAt(at + 1);
-  if (distance === -LONG_BYTES) return at + 2 + 255 - tuple.charCodeAt(at + 1);
-  return Math.abs(distance) < LONG_BYTES ? at + 1 + Math.abs(distance) : NaN;
+  if (distance === LONG_INTEGER_BYTES) return at + 2 + tuple.charCodeAt(at + 1);
+  if (distance === -LONG_INTEGER_BYTES) return at + 2 + 255 - tuple.charCodeAt(at + 1);
+  return Math.abs(distance) < LONG_INTEGER_BYTES ? at + 1 + Math.abs(distance) : NaN;
 }
 
 function encodeDouble(value: number): string {
@@ -129,15 +129,15 @@ function encodeInteger(value: bigint): string | null {
   const digits = (value < 0n ? -value : value).toString(16);
   const magnitude = fromHex(digits.length % 2 === 0 ? digits : `0${digits}`);
   if (magnitude.length > 0xff) return null;
-  const distance = Math.min(magnitude.length, LONG_BYTES);
-  const body = distance === LONG_BYTES ? char(magnitude.length) + magnitude : magnitude;
+  const distance = Math.min(magnitude.length, LONG_INTEGER_BYTES);
+  const body = distance === LONG_INTEGER_BYTES ? char(magnitude.length) + magnitude : magnitude;
   return value < 0n
     ? char(PART_TAG.zero - distance) + toBinaryString(bytesOf(body).map((byte) => ~byte))
     : char(PART_TAG.zero + distance) + body;
 }
 
 /** A bigint of this many bytes or more has its length in an extra byte, instead of in its tag. */
-const LONG_BYTES = 9;
+const LONG_INTEGER_BYTES = 9;
 const SIGN = 1n << 63n;
 const QUIET_NAN = 0x7ff8n << 48n;
 const char = String.fromCharCode;

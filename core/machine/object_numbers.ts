@@ -25,16 +25,16 @@ export class ObjectNumbers {
    * Returns the number of an object that this traversal has already visited. Otherwise assigns it
    * the next number, and returns null.
    */
-  meet(object: object): number | null {
-    const known = Stamped.stampOf(object) ?? this.#mapped.get(object) ?? -1;
+  numberIfSeen(object: object): number | null {
+    const known = StampedObject.stampOf(object) ?? this.#mapped.get(object) ?? -1;
     if (known >= this.#firstStamp) return known - this.#firstStamp;
     const stamp = ObjectNumbers.#nextStamp++;
     if (known >= 0) {
-      Stamped.renew(object as Stamped, stamp);
+      StampedObject.renew(object as StampedObject, stamp);
     } else if (this.#mapped.size < MAPPED_OBJECTS_MAX || !Object.isExtensible(object)) {
       this.#mapped.set(object, stamp);
     } else {
-      new Stamped(object, stamp);
+      new StampedObject(object, stamp);
     }
     return null;
   }
@@ -44,13 +44,13 @@ export class ObjectNumbers {
  * A base class whose constructor returns its argument, so that a subclass adds its private fields
  * to that existing object.
  */
-class Existing {
+class ReturnsArgument {
   constructor(object: object) {
     return object;
   }
 }
 
-class Stamped extends Existing {
+class StampedObject extends ReturnsArgument {
   #stamp: number;
 
   constructor(object: object, stamp: number) {
@@ -62,7 +62,7 @@ class Stamped extends Existing {
     return #stamp in object ? object.#stamp : undefined;
   }
 
-  static renew(object: Stamped, stamp: number): void {
+  static renew(object: StampedObject, stamp: number): void {
     object.#stamp = stamp;
   }
 }

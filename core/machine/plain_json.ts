@@ -37,7 +37,7 @@ function isPlain(value: unknown, numbers: ObjectNumbers, depth: number): boolean
 }
 
 function isPlainContainer(value: object, numbers: ObjectNumbers, depth: number): boolean {
-  if (depth > PLAIN_DEPTH_MAX || numbers.meet(value) !== null) return false;
+  if (depth > PLAIN_DEPTH_MAX || numbers.numberIfSeen(value) !== null) return false;
   if (Object.getOwnPropertySymbols(value).length > 0 || "toJSON" in value) return false;
   const prototype = Object.getPrototypeOf(value);
   if (Array.isArray(value)) {

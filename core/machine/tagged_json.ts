@@ -76,7 +76,7 @@ export function readState(text: string): unknown {
 const RECURSIVE_DEPTH_MAX = 1_800;
 
 /** Maximum number of path segments in an error message. The middle of a longer path is left out. */
-const SHOWN_STEPS_MAX = 20;
+const SHOWN_PATH_SEGMENTS_MAX = 20;
 
 type Fields = Record<string | number, unknown>;
 
@@ -84,7 +84,7 @@ type Fields = Record<string | number, unknown>;
  * The serialized form of a value. Null means that the value is plain, and `JSON.stringify` can
  * write it.
  */
-type Text = string | null;
+type SerializedText = string | null;
 
 /**
  * Serializes a state as tagged JSON. It checks every value, but builds text only for tagged values
@@ -116,16 +116,16 @@ class StateWriter {
     return text ?? JSON.stringify(state);
   }
 
-  #visitItem(container: Container): Text {
+  #visitItem(container: Container): SerializedText {
     const { items, names, at } = container;
     if (names !== null) {
       const { value, get, set } = Object.getOwnPropertyDescriptor(items, names[at]!)!;
-      if (get ?? set) refuse(container.parent, `an object with the accessor ${names[at]}`);
+      if (get ?? set) throwUnsavable(container.parent, `an object with the accessor ${names[at]}`);
       return this.#visit(value);
     }
     const item = items[at];
     if (item !== undefined || at in items) return this.#visit(item);
-    if (this.#isJsonOnly) refuse(container.parent, "sparse");
+    if (this.#isJsonOnly) throwUnsavable(container.parent, "sparse");
     container.holes++;
     return this.#tag("hole", null);
   }
@@ -134,7 +134,7 @@ class StateWriter {
    * Serializes a value that is not a container. For a container, makes it the current one so that
    * its items are visited next, and returns null.
    */
-  #visit(value: unknown): Text {
+  #visit(value: unknown): SerializedText {
     if (typeof value === "string" || typeof value === "boolean" || value === null) return null;
     if (typeof value === "object") return this.#visitObject(value);
     if (typeof value === "number") {
@@ -143,13 +143,13 @@ class StateWriter {
     }
     if (typeof value === "bigint") return this.#tag("bigint", `"${value}"`);
     if (value === undefined) return this.#tag("undefined", null, "undefined");
-    return refuse(this.#current, `a ${typeof value}`);
+    return throwUnsavable(this.#current, `a ${typeof value}`);
   }
 
-  #visitObject(value: object): Text {
-    const number = this.#numbers.meet(value);
+  #visitObject(value: object): SerializedText {
+    const number = this.#numbers.numberIfSeen(value);
     if (number !== null) return this.#tag("same", `${number}`, "an object that it holds twice");
-    if (hasSymbolKey(value)) refuse(this.#current, "an object with a symbol as a key");
+    if (hasSymbolKey(value)) throwUnsavable(this.#current, "an object with a symbol as a key");
     const prototype = Object.getPrototypeOf(value);
     if (prototype === Array.prototype) return this.#open(value, null);
     if (prototype === null) return this.#open(value, "dictionary");
@@ -158,14 +158,14 @@ class StateWriter {
     return this.#open(value, looksTagged ? "object" : null);
   }
 
-  #visitInstance(value: object, prototype: object): Text {
+  #visitInstance(value: object, prototype: object): SerializedText {
     if (prototype === Uint8Array.prototype) {
       return this.#tag("Uint8Array", `"${(value as Uint8Array).toBase64()}"`);
     }
     const name = prototype.constructor?.name || "a class without a name";
     const isKnown = [Map, Set, Date].some((known) => prototype === known.prototype);
-    if (!isKnown) refuse(this.#current, `an instance of ${name}`);
-    if (Object.keys(value).length > 0) refuse(this.#current, `a ${name} with properties`);
+    if (!isKnown) throwUnsavable(this.#current, `an instance of ${name}`);
+    if (Object.keys(value).length > 0) throwUnsavable(this.#current, `a ${name} with properties`);
     if (value instanceof Set) return this.#open([...value], "Set");
     if (value instanceof Map) return this.#open(keysAndValuesOf(value), "Map");
     const timeMs = (value as Date).getTime();
@@ -175,23 +175,23 @@ class StateWriter {
   #open(items: object, tag: Container["tag"]): null {
     const container = new Container(items, tag, this.#current);
     if (container.depth > this.#depthMax) {
-      refuse(this.#current, `nested more than ${this.#depthMax} levels deep`);
+      throwUnsavable(this.#current, `nested more than ${this.#depthMax} levels deep`);
     }
     this.#current = container;
     return null;
   }
 
-  #close(container: Container): Text {
+  #close(container: Container): SerializedText {
     const { items, tag, length, holes } = container;
     if (tag !== null) return this.#tag(tag, container.finish());
     if (Array.isArray(items) && propertyCountOf(items) > length - holes) {
-      refuse(this.#current, "an array with properties");
+      throwUnsavable(this.#current, "an array with properties");
     }
     return container.isPlain ? null : container.finish();
   }
 
   #tag(tag: string, content: string | null, what?: string): string {
-    if (this.#isJsonOnly) refuse(this.#current, what ?? `a ${tag}`);
+    if (this.#isJsonOnly) throwUnsavable(this.#current, what ?? `a ${tag}`);
     return content === null ? `{"$":"${tag}"}` : `{"$":"${tag}","v":${content}}`;
   }
 }
@@ -234,7 +234,7 @@ class Container {
   }
 
   /** The path segment of the current item, such as `.users` or `[3]`. */
-  get step(): string {
+  get pathSegment(): string {
     const name = this.names?.[this.at];
     if (name !== undefined) {
       return /^[a-z_$][\w$]*$/i.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`;
@@ -290,12 +290,12 @@ function hasSymbolKey(value: object): boolean {
  * Throws an `UnsavableValueError` with the path to the container's current item, or to the whole
  * state if `container` is null.
  */
-function refuse(container: Container | null, what: string): never {
+function throwUnsavable(container: Container | null, what: string): never {
   const steps: string[] = [];
-  for (let each = container; each !== null; each = each.parent) steps.push(each.step);
+  for (let each = container; each !== null; each = each.parent) steps.push(each.pathSegment);
   steps.reverse();
-  const hidden = steps.length - SHOWN_STEPS_MAX;
-  if (hidden > 0) steps.splice(SHOWN_STEPS_MAX / 2, hidden, "…");
+  const hidden = steps.length - SHOWN_PATH_SEGMENTS_MAX;
+  if (hidden > 0) steps.splice(SHOWN_PATH_SEGMENTS_MAX / 2, hidden, "…");
   throw new UnsavableValueError(steps, what);
 }
 
@@ -318,10 +318,12 @@ class StateReader {
   #valueOf(json: unknown): unknown {
     if (typeof json !== "object" || json === null) return json;
     const fields = json as Fields;
-    return Object.hasOwn(fields, "$") ? this.#tagged(fields.$, fields.v) : this.#plain(fields);
+    return Object.hasOwn(fields, "$")
+      ? this.#readTagged(fields.$, fields.v)
+      : this.#readPlain(fields);
   }
 
-  #tagged(tag: unknown, content: unknown): unknown {
+  #readTagged(tag: unknown, content: unknown): unknown {
     switch (tag) {
       case "undefined":
         return undefined;
@@ -330,17 +332,17 @@ class StateReader {
       case "bigint":
         return BigInt(content as string);
       case "Date":
-        return this.#numbered(new Date(this.#valueOf(content) as number));
+        return this.#registerObject(new Date(this.#valueOf(content) as number));
       case "Uint8Array":
-        return this.#numbered(Uint8Array.fromBase64(content as string));
+        return this.#registerObject(Uint8Array.fromBase64(content as string));
       case "Map":
-        return this.#map(content as readonly (readonly unknown[])[]);
+        return this.#readMap(content as readonly (readonly unknown[])[]);
       case "Set":
-        return this.#set(content as readonly unknown[]);
+        return this.#readSet(content as readonly unknown[]);
       case "object":
-        return this.#plain(content as Fields);
+        return this.#readPlain(content as Fields);
       case "dictionary":
-        return this.#plain(Object.setPrototypeOf(content, null));
+        return this.#readPlain(Object.setPrototypeOf(content, null));
       case "same":
         return this.#objects[content as number] ?? fail(`Object ${content} is unknown`);
       default:
@@ -348,20 +350,20 @@ class StateReader {
     }
   }
 
-  #plain(holder: object): object {
+  #readPlain(holder: object): object {
     this.#scheduleItems(holder);
-    return this.#numbered(holder);
+    return this.#registerObject(holder);
   }
 
-  #map(pairs: readonly (readonly unknown[])[]): Map<unknown, unknown> {
-    const map = this.#numbered(new Map());
+  #readMap(pairs: readonly (readonly unknown[])[]): Map<unknown, unknown> {
+    const map = this.#registerObject(new Map());
     this.#steps.push(() => pairs.forEach(([key, item]) => map.set(key, item)));
     for (const pair of pairs.toReversed()) this.#scheduleItems(pair);
     return map;
   }
 
-  #set(items: readonly unknown[]): Set<unknown> {
-    const set = this.#numbered(new Set());
+  #readSet(items: readonly unknown[]): Set<unknown> {
+    const set = this.#registerObject(new Set());
     this.#steps.push(() => items.forEach((item) => set.add(item)));
     this.#scheduleItems(items);
     return set;
@@ -386,7 +388,7 @@ class StateReader {
     this.#steps.push(() => items[key] = this.#valueOf(items[key]));
   }
 
-  #numbered<Value extends object>(value: Value): Value {
+  #registerObject<Value extends object>(value: Value): Value {
     this.#objects.push(value);
     return value;
   }

@@ -2,7 +2,7 @@
 
 import { STEP_WORK, workOfBytes } from "@raftkv/core/internal";
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
-import { UNIT_BYTES } from "../../core/kv/commands/write_cost.ts";
+import { BYTES_PER_COST_UNIT } from "../../core/kv/commands/write_cost.ts";
 import { CHUNK_BYTES } from "../../server/etcd/protocol/message_type.ts";
 import {
   PIPELINE_BYTES_MAX,
@@ -15,7 +15,7 @@ import { ORDERED_BYTES_MAX } from "../../server/node/direct_calls.ts";
 
 const THRESHOLDS: readonly number[] = [
   // A costly write waits in the node's queue.
-  SMALL_COST_MAX * UNIT_BYTES,
+  SMALL_COST_MAX * BYTES_PER_COST_UNIT,
   // The translation of a message pauses between its steps.
   STEP_WORK / workOfBytes(1),
   // A request takes memory from the budget, and gRPC and Deno KV queue it.

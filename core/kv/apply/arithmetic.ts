@@ -16,7 +16,7 @@ export interface MutationFault {
  * Applies a `sum`, `min` or `max` mutation to a key's stored value, and returns the new number or
  * the failure. `stored` is undefined for a missing key.
  */
-export function combine(
+export function applyArithmetic(
   mutation: ArithmeticMutation,
   stored: EncodedValue | undefined,
 ): Numeric | MutationFault {
@@ -26,25 +26,27 @@ export function combine(
   if (operand?.type === "KvU64") {
     if (before === undefined) return operand;
     return before?.type === "KvU64"
-      ? { type: "KvU64", value: U64[kind](before.value, operand.value) }
-      : mismatch(`Failed to perform '${kind}' mutation on a non-U64 value in the database`);
+      ? { type: "KvU64", value: U64_OPERATIONS[kind](before.value, operand.value) }
+      : typeMismatch(`Failed to perform '${kind}' mutation on a non-U64 value in the database`);
   }
-  if (kind !== "sum") return mismatch(`Failed to perform '${kind}' mutation on a non-U64 operand`);
+  if (kind !== "sum") {
+    return typeMismatch(`Failed to perform '${kind}' mutation on a non-U64 operand`);
+  }
   const [min, max] = [mutation.min, mutation.max].map((bound) =>
     bound === null ? undefined : decodeNumeric(bound)
   );
   if (operand === null || min === null || max === null) {
-    return mismatch("Some of the parameters are not valid V8 values");
+    return typeMismatch("Some of the parameters are not valid V8 values");
   }
   if ([min, max].some((bound) => bound !== undefined && bound.type !== operand.type)) {
-    return mismatch("Min/max parameters have different types than the operand");
+    return typeMismatch("Min/max parameters have different types than the operand");
   }
   if (before === undefined) return operand;
-  if (before === null) return mismatch("unsupported value type");
+  if (before === null) return typeMismatch("unsupported value type");
   const isBounded = min !== undefined || max !== undefined || clamps;
   const sum = add(before, operand);
   if (sum === null || (sum.type === "KvU64" && isBounded)) {
-    return mismatch(`Cannot sum ${before.type} with ${operand.type}`);
+    return typeMismatch(`Cannot sum ${before.type} with ${operand.type}`);
   }
   const raised = min !== undefined && sum.value < min.value ? min : sum;
   const result = max !== undefined && raised.value > max.value ? max : raised;
@@ -64,14 +66,18 @@ function add(a: Numeric, b: Numeric): Numeric | null {
   }
   if (b.type === "Number") return null;
   if (a.type === "BigInt") return { type: "BigInt", value: a.value + b.value };
-  return b.value >> 64n === 0n ? { type: "KvU64", value: U64.sum(a.value, b.value) } : null;
+  return b.value >> 64n === 0n
+    ? { type: "KvU64", value: U64_OPERATIONS.sum(a.value, b.value) }
+    : null;
 }
 
-function mismatch(message: string): MutationFault {
+function typeMismatch(message: string): MutationFault {
   return { reason: "not_an_integer", message };
 }
 
-const U64: Readonly<Record<ArithmeticMutation["kind"], (a: bigint, b: bigint) => bigint>> = {
+const U64_OPERATIONS: Readonly<
+  Record<ArithmeticMutation["kind"], (a: bigint, b: bigint) => bigint>
+> = {
   sum: (a, b) => BigInt.asUintN(64, a + b),
   min: (a, b) => a < b ? a : b,
   max: (a, b) => a > b ? a : b,

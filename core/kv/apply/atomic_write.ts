@@ -14,7 +14,7 @@ import { encodeNumeric } from "../records/deno_value.ts";
 import { type Key, keyAfter } from "../records/key.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
-import { combine, type MutationFault } from "./arithmetic.ts";
+import { applyArithmetic, type MutationFault } from "./arithmetic.ts";
 import { evaluateCompare } from "./compare.ts";
 import { executeTxn, type ExpiringPut } from "./txn.ts";
 
@@ -26,13 +26,13 @@ export function executeAtomicWrite(
   state: KvState,
   { checks, mutations }: AtomicWriteRequest,
 ): TxnResponse | RefusalReason {
-  if (!checks.every((check) => holds(state, check))) {
+  if (!checks.every((check) => checkHolds(state, check))) {
     const results = checks.map((
       check,
-    ) => ({ kind: "commit", succeeded: holds(state, check), results: [] } as const));
+    ) => ({ kind: "commit", succeeded: checkHolds(state, check), results: [] } as const));
     return { kind: "committed", revision: state.revision, succeeded: false, results };
   }
-  const plan = new Plan(state);
+  const plan = new MutationPlan(state);
   const outcome = plan.addAll(mutations)?.reason ??
     executeTxn(state, { operations: plan.operations });
   // The results are dropped: a session would otherwise cache one for each of up to a thousand keys.
@@ -47,10 +47,12 @@ export function faultOfAtomicWrite(
   state: KvState,
   { checks, mutations }: AtomicWriteRequest,
 ): MutationFault | null {
-  return checks.every((check) => holds(state, check)) ? new Plan(state).addAll(mutations) : null;
+  return checks.every((check) => checkHolds(state, check))
+    ? new MutationPlan(state).addAll(mutations)
+    : null;
 }
 
-function holds({ records }: KvState, { key, relation, revision }: RevisionCheck): boolean {
+function checkHolds({ records }: KvState, { key, relation, revision }: RevisionCheck): boolean {
   return evaluateCompare(records, {
     start: key,
     end: keyAfter(key),
@@ -64,7 +66,7 @@ function holds({ records }: KvState, { key, relation, revision }: RevisionCheck)
  * Works out the final put or deletion of each key that a list of mutations touches, without
  * changing the state.
  */
-class Plan {
+class MutationPlan {
   readonly #state: KvState;
   readonly #writes = new Map<Key, ExpiringPut | DeleteOperation>();
   #prefixKeys = 0;
@@ -95,7 +97,7 @@ class Plan {
       const stored = written?.kind === "delete"
         ? undefined
         : written ?? this.#state.records.get(key);
-      const result = combine(mutation, stored);
+      const result = applyArithmetic(mutation, stored);
       if ("reason" in result) return result;
       this.#writes.set(key, { kind: "put", key, ...encodeNumeric(result) });
     } else this.#writes.set(key, { kind: "delete", key });
@@ -129,14 +131,14 @@ class Plan {
       this.#prefixKeyBytes += key.length;
       return fits();
     });
-    return fits() ? null : TOO_MANY;
+    return fits() ? null : TOO_MANY_DELETED_KEYS;
   }
 }
 
 /** The latest time that a JavaScript `Date` can represent. */
 const DATE_MS_MAX = 8.64e15;
 
-const TOO_MANY: MutationFault = {
+const TOO_MANY_DELETED_KEYS: MutationFault = {
   reason: "range_too_large",
   message: "The write would delete more than 4,096 keys, or 524,288 bytes of keys, by prefixes.",
 };

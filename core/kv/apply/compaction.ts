@@ -51,7 +51,7 @@ const SWEEP_STEPS: number = 64;
  * How many steps of the sweep run after one of the leader's own commands, such as `maintain`. They
  * take a few milliseconds.
  */
-const SWEEP_STEPS_OWN: number = 1_024;
+const SWEEP_STEPS_AFTER_LEADER_COMMAND: number = 1_024;
 
 /**
  * Returns how many steps of freeing compacted versions to run after an entry. From version 3 on,
@@ -61,7 +61,7 @@ export function sweepStepsOf(
   { version }: KvState,
   { isOwn, changes }: { readonly isOwn: boolean; readonly changes: number },
 ): number {
-  const steps = isOwn ? SWEEP_STEPS_OWN : SWEEP_STEPS;
+  const steps = isOwn ? SWEEP_STEPS_AFTER_LEADER_COMMAND : SWEEP_STEPS;
   return version < STATE_VERSIONS.deadlines ? steps : Math.max(steps, 2 * changes);
 }
 
@@ -73,7 +73,9 @@ export function recordRevisionTime(state: KvState): void {
   if (state.version >= STATE_VERSIONS.etcd) state.times.advance(state, state.clock.dateMs);
   const { marks, clock: { nowMs: timeMs }, revision } = state;
   const last = marks.at(-1);
-  if (last !== undefined && (timeMs - last.timeMs < MARK_MS || revision === last.revision)) return;
+  if (
+    last !== undefined && (timeMs - last.timeMs < MARK_INTERVAL_MS || revision === last.revision)
+  ) return;
   state.marks = [...marks, { revision, timeMs }];
 }
 
@@ -88,7 +90,7 @@ export function archiveVersion(state: KvState, key: Key, record: StoredRecord | 
 }
 
 /** Returns the state at a later revision and without history. */
-export function withoutPast(state: KvState, revision: number): KvState {
+export function withoutHistory(state: KvState, revision: number): KvState {
   const later = {
     ...state,
     history: new History(state.arena),
@@ -192,8 +194,8 @@ export function agingRevisionOf(
   const bytesMax = Math.min(policy.bytesMax, historyBytesMaxOf(usage, quotaBytes));
   const revisionBytes = Math.max(1, usage.history / Math.max(1, revision - sweptRevision));
   const revisionsMax = Math.min(policy.revisionsMax, bytesMax / revisionBytes);
-  const byCount = revision - Math.max(1, Math.floor(revisionsMax * AGING_PART));
-  const oldMs = clock.nowMs + idleMs - policy.ageMsMax * AGING_PART;
+  const byCount = revision - Math.max(1, Math.floor(revisionsMax * AGING_FRACTION));
+  const oldMs = clock.nowMs + idleMs - policy.ageMsMax * AGING_FRACTION;
   const byAge = Math.min(
     marks.findLast((mark) => mark.timeMs <= oldMs)?.revision ?? 0,
     revision - 1,
@@ -204,5 +206,5 @@ export function agingRevisionOf(
   return Math.max(byCount, byAge, isAskedFor ? 0 : compactRevision);
 }
 
-const AGING_PART = 1 / 4;
-const MARK_MS = 60_000;
+const AGING_FRACTION = 1 / 4;
+const MARK_INTERVAL_MS = 60_000;

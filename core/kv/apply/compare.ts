@@ -17,7 +17,7 @@ export interface CompareCost {
 }
 
 /** Returns the cost of comparisons without evaluating them. */
-export function costOf(
+export function compareCostOf(
   records: TreeReader<StoredRecord>,
   compares: readonly Compare[],
 ): CompareCost {
@@ -38,7 +38,7 @@ export function costOf(
 export function evaluateCompare(records: TreeReader<StoredRecord>, compare: Compare): boolean {
   const { start, end, relation } = compare;
   if (compare.target === "count") {
-    return isRelated(records.count(start, end), relation, compare.operand);
+    return relationHolds(records.count(start, end), relation, compare.operand);
   }
   let isEmpty = true;
   let isTrue = true;
@@ -56,17 +56,17 @@ function evaluateFor(record: StoredRecord | null, compare: Compare): boolean {
   switch (compare.target) {
     case "value":
       if (record === null) return false;
-      return isRelated(compareBytes(record.value, compare.operand), relation, 0);
+      return relationHolds(compareBytes(record.value, compare.operand), relation, 0);
     case "version":
-      return isRelated(record?.version ?? 0, relation, compare.operand);
+      return relationHolds(record?.version ?? 0, relation, compare.operand);
     case "create":
-      return isRelated(record?.createRevision ?? 0, relation, compare.operand);
+      return relationHolds(record?.createRevision ?? 0, relation, compare.operand);
     case "mod":
-      return isRelated(record?.modRevision ?? 0, relation, compare.operand);
+      return relationHolds(record?.modRevision ?? 0, relation, compare.operand);
     case "lease":
-      return isRelated(record?.lease ?? 0, relation, compare.operand);
+      return relationHolds(record?.lease ?? 0, relation, compare.operand);
     case "count":
-      return isRelated(0, relation, compare.operand);
+      return relationHolds(0, relation, compare.operand);
   }
 }
 
@@ -84,7 +84,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
  * Whether `left relation right` holds. A number and a bigint never count as equal, so equal
  * integers must be passed as the same type.
  */
-export function isRelated(
+export function relationHolds(
   left: number | bigint,
   relation: Relation,
   right: number | bigint,

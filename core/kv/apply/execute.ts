@@ -9,14 +9,14 @@ import { decodeCommand } from "../commands/command_codec.ts";
 import {
   isLeaderCommand,
   permissionsOf,
+  prerequisiteVersionOf,
   rowOf,
-  versionToAwait,
 } from "../commands/command_traits.ts";
 import { type CommandResult, isCacheable, type RefusalReason } from "../commands/result.ts";
 import { requestDigestOf } from "../sessions/cached_reply.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
-import { budgetOf } from "./store_commands.ts";
+import { currentReplyBudget } from "./store_commands.ts";
 
 /** The decoded payload of a log entry: a command, and who sent it. */
 export interface LoggedRequest {
@@ -71,7 +71,10 @@ export function tokenDateMs({ version, clock }: KvState): number {
  * Whether the store would respond to a command from its request key alone, without executing it:
  * the command is a retry, or its session has expired.
  */
-export function isRepeated({ idempotency, sessions, clock }: KvState, command: Command): boolean {
+export function isDuplicateOrExpired(
+  { idempotency, sessions, clock }: KvState,
+  command: Command,
+): boolean {
   const requestKey = requestKeyOf(command);
   if (requestKey === undefined) return false;
   return "idempotencyKey" in requestKey
@@ -102,7 +105,7 @@ function executeOnce(
       const result = execute(state, command);
       if (!isCacheable(result)) return result;
       const reply = { digest: request.digest, owner, result };
-      const budget = budgetOf(state);
+      const budget = currentReplyBudget(state);
       if ("idempotencyKey" in requestKey) {
         state.idempotency.record(requestKey.idempotencyKey, reply, {
           clockMs: request.clockMs,
@@ -120,7 +123,9 @@ function execute(state: KvState, command: Command): CommandResult {
   const row = rowOf(command);
   // Releases that do not know this kind of command also refuse it as malformed, so all replicas
   // agree.
-  if (state.version < versionToAwait(STATE_VERSIONS[row.firstVersion])) return refused("malformed");
+  if (state.version < prerequisiteVersionOf(STATE_VERSIONS[row.firstVersion])) {
+    return refused("malformed");
+  }
   const outcome = row.apply(state, command);
   return typeof outcome === "string" ? refused(outcome) : outcome;
 }

@@ -28,7 +28,7 @@ export function applyLeaseCommand(
   const lease = leases.get(command.lease);
   if (lease === undefined) return "lease_not_found";
   if (command.kind === "lease_revoke") {
-    const deleted = end(state, [lease]);
+    const deleted = endLeases(state, [lease]);
     return { kind: "lease_revoked", lease: lease.id, deleted, revision: state.revision };
   }
   // A renewed lease expires after its time to live, even if it had a fixed deadline before.
@@ -47,7 +47,7 @@ export function expireLeases(state: KvState): void {
   for (let steps = 0; steps < EXPIRY_STEPS;) {
     const lease = leases.first();
     if (lease === undefined || lease.expiresMs > clock.nowMs) return;
-    steps += 1 + end(state, [lease]);
+    steps += 1 + endLeases(state, [lease]);
   }
 }
 
@@ -58,9 +58,9 @@ export function expireLeases(state: KvState): void {
  */
 export function expireDeadlines(state: KvState, time: QuorumTime): void {
   for (let steps = 0; steps < EXPIRY_STEPS;) {
-    const passed = state.leases.firstPassed(time);
+    const passed = state.leases.firstPastDeadline(time);
     if (passed.length === 0) return;
-    steps += passed.length + end(state, passed);
+    steps += passed.length + endLeases(state, passed);
   }
 }
 
@@ -74,7 +74,7 @@ export function nextLeaseId(state: KvState): number {
  * Deletes leases and their keys, and returns the number of keys. The revision advances only if
  * there were any keys.
  */
-function end(state: KvState, ended: readonly Lease[]): number {
+function endLeases(state: KvState, ended: readonly Lease[]): number {
   const { records, leases } = state;
   const keys = ended.flatMap((lease) => leases.end(lease));
   if (keys.length > 0) state.revision++;

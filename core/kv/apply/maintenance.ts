@@ -56,7 +56,7 @@ function isTimeDue(
   now: LeaderTime,
 ): boolean {
   if (version < STATE_VERSIONS.deadlines) return false;
-  if (leases.firstPassed(quorumTime).length > 0) return true;
+  if (leases.firstPastDeadline(quorumTime).length > 0) return true;
   // Revisions have the leader's timestamps as their dates, unless a quorum sets another date.
   const isLeaderWrong = version >= STATE_VERSIONS.etcd &&
     Math.abs(now.timeMs - quorumTime.timeMs) > LEADER_SKEW_MS_MAX;
@@ -66,14 +66,14 @@ function isTimeDue(
 
 /**
  * Whether the leases need a log entry now: one has expired, this term has no entry yet, or the last
- * one is `CHECKPOINT_MS` old. Replicated time only resumes with the first entry of a term, and the
+ * one is `LEASE_CHECKPOINT_MS` old. Replicated time only resumes with the first entry of a term, and the
  * time after the last entry of a term is lost.
  */
 function isLeaseDue({ leases, clock }: KvState, now: LeaderTime): boolean {
   const first = leases.first();
   return first !== undefined &&
-    (!clock.knows(now.term) ||
-      Math.min(first.expiresMs, clock.nowMs + CHECKPOINT_MS) <= clock.at(now));
+    (!clock.hasSeenTerm(now.term) ||
+      Math.min(first.expiresMs, clock.nowMs + LEASE_CHECKPOINT_MS) <= clock.at(now));
 }
 
 /**
@@ -86,4 +86,4 @@ const LEADER_SKEW_MS_MAX = 4_000;
  * While leases are running, the leader appends an entry at least this often, which bounds the
  * replicated time that is lost at a change of leader.
  */
-const CHECKPOINT_MS = 10_000;
+const LEASE_CHECKPOINT_MS = 10_000;

@@ -4,7 +4,7 @@
 import type { AuthChange } from "../auth/auth_change.ts";
 import type { SetQuotasCommand, SetStoreIdCommand, SetTimeCommand } from "../commands/command.ts";
 import type { CommandResult, RefusalReason } from "../commands/result.ts";
-import { smallestOf } from "../memory/member_quotas.ts";
+import { smallestQuotaOf } from "../memory/member_quotas.ts";
 import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
@@ -91,12 +91,12 @@ export function raiseVersion(state: KvState, version: number): void {
  * Returns the memory limits of cached replies, from the smallest member quota. Null before version
  * 3, which has no such budget.
  */
-export function budgetOf({ version, quotas }: KvState): ReplyBudget | null {
-  return version < STATE_VERSIONS.deadlines ? null : replyBudgetOf(smallestOf(quotas));
+export function currentReplyBudget({ version, quotas }: KvState): ReplyBudget | null {
+  return version < STATE_VERSIONS.deadlines ? null : replyBudgetOf(smallestQuotaOf(quotas));
 }
 
 function trimReplies(state: KvState): void {
-  const budget = budgetOf(state);
+  const budget = currentReplyBudget(state);
   if (budget === null) return;
   state.sessions.trim(budget);
   state.idempotency.trim(budget);

@@ -3,7 +3,7 @@
 import { unreachable } from "../../assert.ts";
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";
 import { LIMITS } from "../../limits.ts";
-import { costOf, evaluateCompare } from "./compare.ts";
+import { compareCostOf, evaluateCompare } from "./compare.ts";
 import { nextLeaseId } from "./lease_commands.ts";
 import { NO_LEASE, RevisionWrites } from "./revision_writes.ts";
 import type { Key } from "../records/key.ts";
@@ -61,7 +61,7 @@ class TxnExecution {
    * The leases that puts with `ttlMs` create for their keys. They are added to the state only if
    * the transaction succeeds.
    */
-  #granted: Lease[] | null = null;
+  #implicitLeases: Lease[] | null = null;
   #rangeKeys = 0;
   #rangeKeyBytes = 0;
   #comparedKeys = 0;
@@ -79,7 +79,7 @@ class TxnExecution {
     { compares = [], operations, otherwise = [] }: TxnRequest,
   ): NestedResult | RefusalReason {
     const { records } = this.#state;
-    const { keys, valueBytes } = costOf(records, compares);
+    const { keys, valueBytes } = compareCostOf(records, compares);
     this.#comparedKeys += keys;
     this.#comparedBytes += valueBytes;
     const isTooLarge = this.#comparedKeys > LIMITS.commitRangeKeysMax ||
@@ -113,7 +113,11 @@ class TxnExecution {
    */
   finish(): void {
     const { leases } = this.#state;
-    if (this.#granted !== null) { for (const lease of this.#granted) leases.set(lease); }
+    if (this.#implicitLeases !== null) {
+      for (const lease of this.#implicitLeases) {
+        leases.set(lease);
+      }
+    }
     this.#writes.finish();
   }
 
@@ -170,8 +174,8 @@ class TxnExecution {
     const { leases, clock, revision } = this.#state;
     if (ttlMs !== undefined) {
       const id = nextLeaseId(this.#state);
-      this.#granted ??= [];
-      this.#granted.push(
+      this.#implicitLeases ??= [];
+      this.#implicitLeases.push(
         deadlineMs === undefined
           ? { id, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit: true }
           : { id, ttlMs, expiresMs: deadlineMs, isImplicit: true, deadlineRevision: revision },
@@ -271,13 +275,13 @@ function incremented(
   stored: StoredRecord | undefined,
   { delta, min = INT64_MIN, max = INT64_MAX }: IncrementOperation,
 ): bigint | "not_an_integer" | "out_of_range" {
-  const before = stored === undefined ? 0n : integerIn(stored);
+  const before = stored === undefined ? 0n : parseStoredInteger(stored);
   if (before === null) return "not_an_integer";
   const after = before + delta;
   return after < min || after > max ? "out_of_range" : after;
 }
 
-function integerIn({ value: bytes, encoding }: StoredRecord): bigint | null {
+function parseStoredInteger({ value: bytes, encoding }: StoredRecord): bigint | null {
   // The longest such integer has 20 characters.
   if (encoding !== "json" || bytes.length > 20) return null;
   const text = toBinaryString(bytes);

@@ -7,7 +7,7 @@ import type { CommandResult } from "../commands/result.ts";
 import type { Key } from "../records/key.ts";
 import type { KvState } from "../state.ts";
 import type { Author } from "./auth_table.ts";
-import { FIELD_BYTES_MAX } from "./caller.ts";
+import { CALLER_FIELD_BYTES_MAX } from "./caller.ts";
 
 /** The keys that one log entry changed, as the audit reports them. */
 export interface ChangedKeys {
@@ -73,6 +73,6 @@ export function writeAuthor(
 
 /** Reads what {@linkcode writeAuthor} wrote. */
 export function readAuthor(reader: ByteReader): Author {
-  const text = () => reader.byteString(FIELD_BYTES_MAX);
+  const text = () => reader.byteString(CALLER_FIELD_BYTES_MAX);
   return { timeMs: reader.varint(), token: text(), address: text(), requestId: text() };
 }

@@ -60,8 +60,8 @@ export function writeAuthChange(writer: ByteWriter, change: AuthChange): void {
   writer.u8(KINDS.tagOf(change.kind));
   switch (change.kind) {
     case "settings":
-      writer.u8(SWITCH.indexOf(change.enabled));
-      return writer.u8(SWITCH.indexOf(change.audit));
+      writer.u8(SETTING_VALUES.indexOf(change.enabled));
+      return writer.u8(SETTING_VALUES.indexOf(change.audit));
     case "put_role":
       writer.byteString(change.role.name);
       writeAll(change.role.read);
@@ -88,7 +88,11 @@ export function readAuthChange(reader: ByteReader): AuthChange {
   const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Change is of an unknown kind");
   switch (kind) {
     case "settings":
-      return { kind, enabled: readOneOf(reader, SWITCH), audit: readOneOf(reader, SWITCH) };
+      return {
+        kind,
+        enabled: readOneOf(reader, SETTING_VALUES),
+        audit: readOneOf(reader, SETTING_VALUES),
+      };
     case "put_role": {
       const rights = () => reader.list(1, () => readOneOf(reader, RIGHTS));
       return { kind, role: { name: text(), read: texts(), write: texts(), rights: rights() } };
@@ -108,7 +112,7 @@ function readOneOf<T>(reader: ByteReader, values: readonly T[]): T {
   return value === undefined ? reader.fail("Access setting or right has an unknown code") : value;
 }
 
-const SWITCH = [false, true, null];
+const SETTING_VALUES = [false, true, null];
 
 const KINDS = new EnumCodec<AuthChange["kind"]>({
   settings: 1,

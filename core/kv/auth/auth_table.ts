@@ -71,9 +71,13 @@ export class AuthTable implements AuthReader {
   generation: object = {};
   /** The authors of the present keys that were written since the audit began. */
   authors: AuthorTable = new AuthorTable();
-  readonly #roles = new SizedMap<AuthRole>(({ name, read, write }) => [name, ...read, ...write]);
+  readonly #roles = new MemoryCountingMap<AuthRole>((
+    { name, read, write },
+  ) => [name, ...read, ...write]);
   /** The tokens, keyed by their hash. */
-  readonly #tokens = new SizedMap<AuthToken>(({ name, hash, roles }) => [name, hash, ...roles]);
+  readonly #tokens = new MemoryCountingMap<AuthToken>((
+    { name, hash, roles },
+  ) => [name, hash, ...roles]);
   /** The hashes of the tokens, by name. */
   readonly #hashes = new Map<string, string>();
 
@@ -189,7 +193,7 @@ export class AuthTable implements AuthReader {
 }
 
 /** A map of roles or tokens that keeps a running total of their memory. */
-class SizedMap<Item> extends Map<string, Item> {
+class MemoryCountingMap<Item> extends Map<string, Item> {
   memoryBytes = 0;
   readonly #stringsOf: (item: Item) => readonly string[];
 

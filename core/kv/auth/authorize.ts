@@ -66,21 +66,21 @@ export function authorize(
 export function txnPermissionsOf(txn: TxnRequest | EtcdTxn): readonly Permission[] {
   const needed: Permission[] = [];
   addTxn(needed, txn);
-  return orSomeWrite(needed);
+  return orAnyWritePermission(needed);
 }
 
 /** Returns the permissions that an atomic write of Deno KV needs. */
 export function atomicWritePermissionsOf(write: AtomicWriteRequest): readonly Permission[] {
   const needed: Permission[] = [];
   addAtomicWrite(needed, write);
-  return orSomeWrite(needed);
+  return orAnyWritePermission(needed);
 }
 
 /**
  * Returns `needed`, or if that is empty, a permission that requires write access to any prefix.
  * Even an empty transaction advances the revision.
  */
-function orSomeWrite(needed: readonly Permission[]): readonly Permission[] {
+function orAnyWritePermission(needed: readonly Permission[]): readonly Permission[] {
   return needed.length > 0 ? needed : [{ kind: "lease", mode: "write", lease: 0 }];
 }
 

@@ -68,12 +68,12 @@ export function splitCaller(
   if (payload[0] !== VERSION) return { caller: ANONYMOUS, encoded: payload };
   const reader = new ByteReader(payload);
   reader.u8();
-  const text = () => reader.byteString(FIELD_BYTES_MAX);
+  const text = () => reader.byteString(CALLER_FIELD_BYTES_MAX);
   const caller = { credential: text(), address: text(), requestId: text() };
   return { caller, encoded: reader.raw(reader.remainingBytes) };
 }
 
 /** Maximum length of each field of a caller: credential, address and request id. */
-export const FIELD_BYTES_MAX = 255;
+export const CALLER_FIELD_BYTES_MAX = 255;
 
 const VERSION = 2;

@@ -2,7 +2,7 @@
 // place of a hash it has the credential of a common name. No hash has that form, so only a node that has
 // verified the certificate can present it.
 
-import { FIELD_BYTES_MAX } from "./caller.ts";
+import { CALLER_FIELD_BYTES_MAX } from "./caller.ts";
 
 /**
  * Returns the credential for a client certificate's common name: `cn:` and the URI-encoded name.
@@ -11,7 +11,7 @@ import { FIELD_BYTES_MAX } from "./caller.ts";
 export function certificateCredential(commonName: string): string | null {
   if (commonName === "" || !commonName.isWellFormed()) return null;
   const credential = PREFIX + encodeURI(commonName);
-  return credential.length > FIELD_BYTES_MAX ? null : credential;
+  return credential.length > CALLER_FIELD_BYTES_MAX ? null : credential;
 }
 
 /** Returns the common name in a credential; null if it is not that of a certificate. */

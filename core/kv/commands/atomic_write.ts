@@ -123,9 +123,9 @@ export function readAtomicWrite(reader: ByteReader): AtomicWriteRequest {
 /** Returns an upper bound of the size of an encoded atomic write. */
 export function atomicWriteBytes({ checks, mutations }: AtomicWriteRequest): number {
   let size = 0;
-  for (const { key } of checks) size += ITEM_BYTES + key.length;
+  for (const { key } of checks) size += ITEM_OVERHEAD_BYTES + key.length;
   for (const mutation of mutations) {
-    size += ITEM_BYTES + mutation.key.length;
+    size += ITEM_OVERHEAD_BYTES + mutation.key.length;
     if ("value" in mutation) size += mutation.value.value.length;
     if (!("operand" in mutation)) continue;
     for (const each of [mutation.operand, mutation.min, mutation.max]) {
@@ -169,7 +169,7 @@ function readEncoded(reader: ByteReader): EncodedValue {
  */
 const KEY_BYTES_MAX = STORED_KEY_BYTES_MAX - 32;
 /** Upper bound of the encoded size of one check or mutation, not counting its key and values. */
-const ITEM_BYTES = 24;
+const ITEM_OVERHEAD_BYTES = 24;
 const KINDS = new EnumCodec<KeyMutation["kind"]>({
   set: 1,
   set_versionstamped: 2,

@@ -30,7 +30,7 @@ const OPERATION_HEADER_BYTES = 16;
  * Shared memory for encoded commands. Slabs suit them, because neighbouring log entries are freed
  * together.
  */
-const payloads = new ByteSlab();
+const payloadSlab = new ByteSlab();
 
 /** Encodes a command. It checks no limits; {@linkcode decodeCommand} does. */
 export function encodeCommand(command: Command): Uint8Array {
@@ -44,13 +44,13 @@ export function encodeCommand(command: Command): Uint8Array {
 export function encodeRequest(command: Command, caller: Caller | null): Uint8Array {
   const row = rowOf(command);
   const callerBytes = caller === null ? 0 : callerBytesMaxOf(caller);
-  const writer = new ByteWriter(payloads.reserve(callerBytes + sizeBytesExpected(command)));
+  const writer = new ByteWriter(payloadSlab.reserve(callerBytes + sizeBytesExpected(command)));
   if (caller !== null) writeCaller(writer, caller);
   writer.u8(VERSION);
   writer.u8(row.tag);
   writeRequestKey(writer, requestKeyOf(command));
   row.write(writer, command);
-  return payloads.keep(writer.finish());
+  return payloadSlab.keep(writer.finish());
 }
 
 /**

@@ -45,7 +45,12 @@ import { ETCD_LIMITS } from "../etcd/limits.ts";
 import { raiseRevision } from "../etcd/raise_revision.ts";
 import { hasRange } from "../etcd/txn.ts";
 import { readEtcdTxn, writeEtcdTxn } from "../etcd/txn_codec.ts";
-import { authChangeBytesOf, mutationsBytesOf, txnBytesOf, WRITE_BYTES } from "../memory/growth.ts";
+import {
+  atomicWriteGrowthOf,
+  authChangeGrowthOf,
+  txnGrowthOf,
+  WRITE_OVERHEAD_BYTES,
+} from "../memory/growth.ts";
 import { readQuotas, writeQuotas } from "../memory/member_quotas.ts";
 import { KEY_FIRST } from "../records/key.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
@@ -61,7 +66,7 @@ import {
   txnVersionOf,
 } from "./part_versions.ts";
 import { validateEtcdTxn } from "./validate_txn.ts";
-import { atomicWriteCost, AUTH_TIMES, txnCost } from "./write_cost.ts";
+import { atomicWriteCost, AUTH_BYTES_FACTOR, txnCost } from "./write_cost.ts";
 
 const COMPACTION: Permission = { kind: "right", right: "compaction" };
 
@@ -79,7 +84,7 @@ export const COMMANDS: CommandRows<Command> = {
       return once === undefined ? { kind: "commit", ...txn } : { kind: "commit", once, ...txn };
     },
     permissions: txnPermissionsOf,
-    growthBytes: txnBytesOf,
+    growthBytes: txnGrowthOf,
     cost: (command, { store, copyCost }) => copyCost + txnCost(store, command),
     isQuick: () => true,
     apply: executeTxn,
@@ -139,7 +144,7 @@ export const COMMANDS: CommandRows<Command> = {
       ...readGrant(reader, LIMITS.leaseTtlMsMax),
     }),
     permissions: leasePermissionsOf,
-    growthBytes: () => WRITE_BYTES,
+    growthBytes: () => WRITE_OVERHEAD_BYTES,
     cost: copyCostOf,
     isQuick: () => true,
     apply: applyLeaseCommand,
@@ -185,8 +190,8 @@ export const COMMANDS: CommandRows<Command> = {
     write: (writer, { change }) => writeAuthChange(writer, change),
     read: (reader) => ({ kind: "auth", change: readAuthChange(reader) }),
     permissions: () => [{ kind: "right", right: "tokens" }],
-    growthBytes: ({ change }) => authChangeBytesOf(change),
-    cost: (_, { copyCost }) => copyCost * AUTH_TIMES,
+    growthBytes: ({ change }) => authChangeGrowthOf(change),
+    cost: (_, { copyCost }) => copyCost * AUTH_BYTES_FACTOR,
     isQuick: () => true,
     apply: (state, { change }) => changeAuth(state, change),
   },
@@ -203,7 +208,7 @@ export const COMMANDS: CommandRows<Command> = {
       ...readAtomicWrite(reader),
     }),
     permissions: atomicWritePermissionsOf,
-    growthBytes: mutationsBytesOf,
+    growthBytes: atomicWriteGrowthOf,
     cost: (command, { store, copyCost }) => copyCost + atomicWriteCost(store, command),
     isQuick: () => true,
     apply: (state, command) => {
@@ -280,7 +285,7 @@ export const COMMANDS: CommandRows<Command> = {
       return fault === null ? command : reader.fail(`Transaction breaks the rule ${fault}`);
     },
     permissions: txnPermissionsOf,
-    growthBytes: txnBytesOf,
+    growthBytes: txnGrowthOf,
     cost: (command, { store, copyCost }) => copyCost + txnCost(store, command),
     isQuick: (command) => !hasRange(command),
     apply: executeEtcdTxn,
@@ -302,7 +307,7 @@ export const COMMANDS: CommandRows<Command> = {
       ...reader.flag() ? { alias: reader.i64() } : {},
     }),
     permissions: leasePermissionsOf,
-    growthBytes: () => WRITE_BYTES,
+    growthBytes: () => WRITE_OVERHEAD_BYTES,
     cost: copyCostOf,
     isQuick: () => true,
     apply: applyLeaseCommand,

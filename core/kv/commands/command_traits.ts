@@ -6,7 +6,7 @@ import { STATE_VERSIONS } from "../state_version.ts";
 import type { Command, LeaderCommand } from "./command.ts";
 import type { CommandRow } from "./command_row.ts";
 import { COMMANDS } from "./command_table.ts";
-import { UNIT_BYTES } from "./write_cost.ts";
+import { BYTES_PER_COST_UNIT } from "./write_cost.ts";
 
 const ROWS_BY_TAG: (CommandRow<Command> | undefined)[] = [];
 for (const row of Object.values(COMMANDS)) ROWS_BY_TAG[row.tag] = row as CommandRow<Command>;
@@ -24,7 +24,9 @@ export function rowWithTag(tag: number): CommandRow<Command> | undefined {
 /** Returns the version of the state that a command needs before a node may propose it. */
 export function requiredStateVersion(command: Command): number {
   const { firstVersion, partsVersion } = rowOf(command);
-  return versionToAwait(Math.max(STATE_VERSIONS[firstVersion], partsVersion?.(command) ?? 0));
+  return prerequisiteVersionOf(
+    Math.max(STATE_VERSIONS[firstVersion], partsVersion?.(command) ?? 0),
+  );
 }
 
 /**
@@ -33,7 +35,7 @@ export function requiredStateVersion(command: Command): number {
  * state. Its first command does that, once the node has seen that its links to all members allow
  * it.
  */
-export function versionToAwait(version: number): number {
+export function prerequisiteVersionOf(version: number): number {
   return version === STATE_VERSIONS.extended ? STATE_VERSIONS.first : version;
 }
 
@@ -82,5 +84,5 @@ export function writeCostOf(
   command: Command,
   { sizeBytes }: { readonly sizeBytes: number },
 ): number {
-  return rowOf(command).cost(command, { store, copyCost: sizeBytes / UNIT_BYTES });
+  return rowOf(command).cost(command, { store, copyCost: sizeBytes / BYTES_PER_COST_UNIT });
 }

@@ -14,7 +14,7 @@ import { type CommandResult, isCacheable } from "./result.ts";
  * Lets the leader recognize a retried command of the key-value store, so that the retry waits for
  * the first one's result instead of being appended again.
  */
-export const KV_COPIES: CommandCopies<CommandResult> = {
+export const KV_DUPLICATE_DETECTOR: CommandCopies<CommandResult> = {
   hashOf(payload) {
     const once = requestKeyIn(payload);
     if (once === undefined) return null;

@@ -41,7 +41,7 @@ export function writeTxn(writer: ByteWriter, txn: TxnRequest): void {
 export function readValidTxn(reader: ByteReader): TxnRequest {
   const txn = readTxn(reader);
   const fault = validateTxn(txn);
-  if (fault !== null) reader.fail(FAULTS[fault]);
+  if (fault !== null) reader.fail(FAULT_MESSAGES[fault]);
   return txn;
 }
 
@@ -192,7 +192,7 @@ function readIncrement(reader: ByteReader): IncrementOperation {
 }
 
 function readPrevKv(reader: ByteReader): { readonly prevKv?: true } {
-  return reader.flag() ? { prevKv: true } : NONE;
+  return reader.flag() ? { prevKv: true } : NO_FIELDS;
 }
 
 function writeRange(writer: ByteWriter, { start, end }: KeyRange): void {
@@ -237,11 +237,11 @@ export const RELATIONS: EnumCodec<Relation> = new EnumCodec<Relation>({
   ">": 4,
 });
 
-const FAULTS: Readonly<Record<TxnFault, string>> = {
+const FAULT_MESSAGES: Readonly<Record<TxnFault, string>> = {
   too_many_operations: "Transaction has too many operations",
   nested_too_deep: "Transaction is nested too deep",
   duplicate_key: "Transaction writes a key twice",
 };
 
 /** A shared empty object, which is spread in place of an absent optional field. */
-const NONE = {};
+const NO_FIELDS = {};

@@ -203,7 +203,7 @@ function readResult(
       return { kind, deleted, ...(reader.flag() ? { prevKvs: readRecords(reader) } : {}) };
     }
     case "get":
-      return { kind, record: reader.flag() ? readOwnRecord(reader) : null };
+      return { kind, record: reader.flag() ? readRecordCopy(reader) : null };
     case "range": {
       const count = reader.varint();
       const more = reader.flag();
@@ -231,7 +231,7 @@ function readPrevKv(reader: ByteReader): { readonly prevKv?: KvRecord | null } {
     case 1:
       return { prevKv: null };
     case 2:
-      return { prevKv: readOwnRecord(reader) };
+      return { prevKv: readRecordCopy(reader) };
     default:
       return reader.fail("Tag of a put's prevKv is unknown");
   }
@@ -244,12 +244,12 @@ function writeRecords(writer: ByteWriter, records: readonly KvRecord[]): void {
 
 function readRecords(reader: ByteReader): KvRecord[] {
   const records: KvRecord[] = [];
-  for (let left = reader.count(7); left > 0; left--) records.push(readOwnRecord(reader));
+  for (let left = reader.count(7); left > 0; left--) records.push(readRecordCopy(reader));
   return records;
 }
 
 /** Reads a record and copies its value, since results outlive the bytes that they are read from. */
-function readOwnRecord(reader: ByteReader): KvRecord {
+function readRecordCopy(reader: ByteReader): KvRecord {
   const record = readRecord(reader);
   return { ...record, value: record.value.slice() };
 }

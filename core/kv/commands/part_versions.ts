@@ -84,9 +84,9 @@ export const PART_VERSIONS: Readonly<Record<string, Versions<string>>> = {
  */
 export function txnVersionOf({ compares = [], operations, otherwise = [] }: TxnRequest): number {
   return Math.max(
-    newestOf(compares, ({ target }) => COMPARE_TARGETS[target]),
-    newestOf(operations, operationVersionOf),
-    newestOf(otherwise, operationVersionOf),
+    highestVersionOf(compares, ({ target }) => COMPARE_TARGETS[target]),
+    highestVersionOf(operations, operationVersionOf),
+    highestVersionOf(otherwise, operationVersionOf),
   );
 }
 
@@ -101,9 +101,9 @@ function operationVersionOf(operation: Operation): number {
  */
 export function etcdTxnVersionOf({ compares, operations, otherwise }: EtcdTxn): number {
   return Math.max(
-    newestOf(compares, ({ target }) => ETCD_COMPARE_TARGETS[target]),
-    newestOf(operations, etcdOperationVersionOf),
-    newestOf(otherwise, etcdOperationVersionOf),
+    highestVersionOf(compares, ({ target }) => ETCD_COMPARE_TARGETS[target]),
+    highestVersionOf(operations, etcdOperationVersionOf),
+    highestVersionOf(otherwise, etcdOperationVersionOf),
   );
 }
 
@@ -114,7 +114,7 @@ function etcdOperationVersionOf(operation: EtcdOperation): number {
 
 /** Returns the first version of the state that supports all mutations of a Deno KV atomic write. */
 export function atomicWriteVersionOf({ mutations }: AtomicWriteRequest): number {
-  return newestOf(mutations, ({ kind }) => MUTATIONS[kind]);
+  return highestVersionOf(mutations, ({ kind }) => MUTATIONS[kind]);
 }
 
 /**
@@ -128,7 +128,7 @@ export function authChangeVersionOf(change: AuthChange): number {
   return isBinding ? etcd : AUTH_CHANGES[change.kind];
 }
 
-function newestOf<Part>(parts: readonly Part[], versionOf: (part: Part) => number): number {
+function highestVersionOf<Part>(parts: readonly Part[], versionOf: (part: Part) => number): number {
   let version = first;
   for (const part of parts) version = Math.max(version, versionOf(part));
   return version;

@@ -320,9 +320,9 @@ function readResultOf(reader: ByteReader, kind: number): CommandResult {
     case MAINTAINED:
       return { kind: "maintained", revision: reader.varint() };
     case LEASE_GRANTED:
-      return { kind: "lease_granted", ...readLeaseLives(reader) };
+      return { kind: "lease_granted", ...readLeaseGranted(reader) };
     case LEASE_RENEWED:
-      return { kind: "lease_renewed", ...readLeaseLives(reader) };
+      return { kind: "lease_renewed", ...readLeaseGranted(reader) };
     case LEASE_REVOKED:
       return {
         kind: "lease_revoked",
@@ -335,7 +335,7 @@ function readResultOf(reader: ByteReader, kind: number): CommandResult {
   }
 }
 
-function readLeaseLives(reader: ByteReader): Omit<LeaseGranted, "kind"> {
+function readLeaseGranted(reader: ByteReader): Omit<LeaseGranted, "kind"> {
   return { lease: reader.varint(), ttlMs: reader.varint(), revision: reader.varint() };
 }
 

@@ -17,7 +17,7 @@ export type TxnFault = "too_many_operations" | "nested_too_deep" | "duplicate_ke
  * violation, or null if it is valid.
  */
 export function validateTxn(txn: TxnRequest): TxnFault | null {
-  if (isSingle(txn)) return null;
+  if (isSingleOperation(txn)) return null;
   const { operations, compares, depth } = sizeOf(txn);
   if (depth > LIMITS.commitDepthMax) return "nested_too_deep";
   const isTooLarge = operations > LIMITS.commitOperationsMax ||
@@ -50,7 +50,7 @@ export function duplicateKey({ operations, otherwise = [] }: TxnRequest): Key | 
 }
 
 /** Whether the transaction is a single operation, which needs no check. Almost all are. */
-function isSingle({ compares, operations, otherwise }: TxnRequest): boolean {
+function isSingleOperation({ compares, operations, otherwise }: TxnRequest): boolean {
   return operations.length === 1 && operations[0]!.kind !== "commit" &&
     compares === undefined && otherwise === undefined;
 }
@@ -101,13 +101,13 @@ function writesOf(
   return { ...writes, duplicate: null };
 }
 
-type Written = Omit<Writes, "duplicate">;
+type WriteSet = Omit<Writes, "duplicate">;
 
 /**
  * Adds the keys that an operation writes to `writes`. Returns a key that was already written, or
  * null.
  */
-function addWrites(writes: Written, operation: Operation | EtcdOperation): Key | null {
+function addWrites(writes: WriteSet, operation: Operation | EtcdOperation): Key | null {
   switch (operation.kind) {
     case "put":
     case "delete":
@@ -126,8 +126,8 @@ function addWrites(writes: Written, operation: Operation | EtcdOperation): Key |
       if (inside !== null) return inside;
       const keys = [...taken.keys.keys(), ...other.keys.keys()];
       const ranges = [...taken.ranges, ...other.ranges];
-      const duplicate = keys.find((key) => !isFree(writes, key)) ??
-        ranges.map((range) => keyWithin(writes, range)).find((key) => key !== null) ?? null;
+      const duplicate = keys.find((key) => !isUnwritten(writes, key)) ??
+        ranges.map((range) => writtenKeyIn(writes, range)).find((key) => key !== null) ?? null;
       for (const key of keys) writes.keys.add(key);
       writes.ranges.push(...ranges);
       return duplicate;
@@ -135,24 +135,27 @@ function addWrites(writes: Written, operation: Operation | EtcdOperation): Key |
   }
 }
 
-function addKey(writes: Written, key: Key): Key | null {
-  if (!isFree(writes, key)) return key;
+function addKey(writes: WriteSet, key: Key): Key | null {
+  if (!isUnwritten(writes, key)) return key;
   writes.keys.add(key);
   return null;
 }
 
-function addRange(writes: Written, range: KeyRange): Key | null {
-  const duplicate = keyWithin(writes, range);
+function addRange(writes: WriteSet, range: KeyRange): Key | null {
+  const duplicate = writtenKeyIn(writes, range);
   if (duplicate === null) writes.ranges.push(range);
   return duplicate;
 }
 
-function isFree({ keys, ranges }: Written, key: Key): boolean {
+function isUnwritten({ keys, ranges }: WriteSet, key: Key): boolean {
   return !keys.has(key) && !ranges.some((range) => contains(range, key));
 }
 
 /** Returns a key of the range that is written already, or null. */
-function keyWithin({ keys, ranges, deletionsMayOverlap }: Written, range: KeyRange): Key | null {
+function writtenKeyIn(
+  { keys, ranges, deletionsMayOverlap }: WriteSet,
+  range: KeyRange,
+): Key | null {
   const other = deletionsMayOverlap ? undefined : ranges.find((each) => overlap(each, range));
   if (other !== undefined) return other.start > range.start ? other.start : range.start;
   return keys.keys().find((key) => contains(range, key)) ?? null;

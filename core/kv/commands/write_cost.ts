@@ -13,21 +13,21 @@ import type { Operation, TxnRequest } from "./operation.ts";
  * The number of bytes that count as one unit of cost: copying, checking and writing them takes as
  * long as writing one small key.
  */
-export const UNIT_BYTES = 512;
+export const BYTES_PER_COST_UNIT = 512;
 /**
  * The cost of writing a key with a time to live, which also creates a lease for it. A plain write
  * costs 1.
  */
-const EXPIRING_KEY = 3;
+const EXPIRING_KEY_COST = 3;
 /** The cost of a key that is only compared. A plain write costs 1. */
-const COMPARED_KEY = 0.25;
+const COMPARED_KEY_COST = 0.25;
 /** Cost multiplier for the bytes of a response, which the node must escape and encode. */
-const RETURNED_TIMES = 3;
+const RETURNED_BYTES_FACTOR = 3;
 /**
  * Cost multiplier for the bytes of an `auth` command, since every node decodes a role to text and
  * audits it.
  */
-export const AUTH_TIMES = 8;
+export const AUTH_BYTES_FACTOR = 8;
 /** The number of records that are sampled to estimate the size of each record in a range. */
 const SAMPLE_RECORDS = 4;
 
@@ -36,11 +36,12 @@ export function atomicWriteCost(
   store: KvReader,
   { checks, mutations }: AtomicWriteRequest,
 ): number {
-  let cost = checks.length * COMPARED_KEY;
+  let cost = checks.length * COMPARED_KEY_COST;
   for (const mutation of mutations) {
     const { kind, key } = mutation;
-    if (kind === "delete_prefix") cost += keysIn(store, { start: key, end: prefixEnd(key) });
-    else cost += "expireAtMs" in mutation && mutation.expireAtMs > 0 ? EXPIRING_KEY : 1;
+    if (kind === "delete_prefix") {
+      cost += countVisitedKeys(store, { start: key, end: prefixEnd(key) });
+    } else cost += "expireAtMs" in mutation && mutation.expireAtMs > 0 ? EXPIRING_KEY_COST : 1;
   }
   return cost;
 }
@@ -52,9 +53,9 @@ export function txnCost(
 ): number {
   let cost = Math.max(branchCost(store, operations), branchCost(store, otherwise));
   for (const compare of compares) {
-    const keys = compare.target === "count" ? 1 : keysIn(store, compare);
+    const keys = compare.target === "count" ? 1 : countVisitedKeys(store, compare);
     const operandBytes = compare.target === "value" ? compare.operand.length : 0;
-    cost += keys * (COMPARED_KEY + operandBytes / UNIT_BYTES);
+    cost += keys * (COMPARED_KEY_COST + operandBytes / BYTES_PER_COST_UNIT);
   }
   return cost;
 }
@@ -75,18 +76,18 @@ function operationCost(store: KvReader, operation: Operation | EtcdOperation): n
       return keyReadCost(store, operation.key);
     case "put":
     case "delete":
-      return ("ttlMs" in operation ? EXPIRING_KEY : 1) +
+      return ("ttlMs" in operation ? EXPIRING_KEY_COST : 1) +
         (operation.prevKv === true || ("ignoreValue" in operation && operation.ignoreValue)
           ? keyReadCost(store, operation.key)
           : 0);
     case "delete_range": {
-      const keys = keysIn(store, operation);
+      const keys = countVisitedKeys(store, operation);
       return keys * (operation.prevKv === true ? recordCost(store, operation) : 1);
     }
     case "range": {
-      const keys = keysIn(store, operation);
+      const keys = countVisitedKeys(store, operation);
       // A range by etcd's rules may visit all of its keys, whatever it returns.
-      const visits = "filter" in operation ? keys * COMPARED_KEY : 0;
+      const visits = "filter" in operation ? keys * COMPARED_KEY_COST : 0;
       if (operation.countOnly) return 1 + visits;
       return visits + Math.min(operation.limit || keys, keys) * recordCost(store, operation);
     }
@@ -97,7 +98,7 @@ function operationCost(store: KvReader, operation: Operation | EtcdOperation): n
  * Estimates the number of keys that a command visits in a range. It is capped, because the store
  * refuses a command with a larger range without visiting the keys.
  */
-function keysIn(store: KvReader, range: KeyRange): number {
+function countVisitedKeys(store: KvReader, range: KeyRange): number {
   if (isOneKey(range)) return 1;
   return 1 + Math.min(store.count(range), ETCD_LIMITS.deletedKeysMax);
 }
@@ -110,5 +111,5 @@ function keyReadCost(store: KvReader, key: Key): number {
 function recordCost(store: KvReader, { start, end }: KeyRange): number {
   const sample = { start, end, asViews: true, limit: SAMPLE_RECORDS, bytesMax: Infinity };
   const sizes = store.range(sample).records.map(({ key, value }) => key.length + value.length);
-  return 1 + RETURNED_TIMES * Math.max(0, ...sizes) / UNIT_BYTES;
+  return 1 + RETURNED_BYTES_FACTOR * Math.max(0, ...sizes) / BYTES_PER_COST_UNIT;
 }

@@ -1,7 +1,7 @@
 // Chooses the branches of a transaction by etcd's rules: all comparisons, nested ones too, are
 // evaluated before the first operation runs.
 
-import { compareBytes, isRelated } from "../apply/compare.ts";
+import { compareBytes, relationHolds } from "../apply/compare.ts";
 import type { NestedResult, OperationResult } from "../commands/operation_result.ts";
 import type { KvRecord } from "../records/record.ts";
 import { etcdLeaseIdOf } from "./lease_id.ts";
@@ -85,25 +85,29 @@ function* evaluate(reader: EtcdReader, compare: EtcdCompare): Steps<boolean> {
     yield work;
     for (const record of records) {
       if (!keysOnly) yield Math.min(record.value.length, compare.operand.length) / WORK_UNIT_BYTES;
-      if (!isTrueOf(record, compare)) return false;
+      if (!compareHoldsFor(record, compare)) return false;
       isEmpty = false;
     }
   }
-  return !isEmpty || (keysOnly && isRelated(0, compare.relation, compare.operand));
+  return !isEmpty || (keysOnly && relationHolds(0, compare.relation, compare.operand));
 }
 
-function isTrueOf(record: KvRecord, compare: EtcdCompare): boolean {
+function compareHoldsFor(record: KvRecord, compare: EtcdCompare): boolean {
   const { relation } = compare;
   switch (compare.target) {
     case "value":
-      return isRelated(compareBytes(record.value, compare.operand), relation, 0);
+      return relationHolds(compareBytes(record.value, compare.operand), relation, 0);
     case "version":
-      return isRelated(record.version, relation, compare.operand);
+      return relationHolds(record.version, relation, compare.operand);
     case "create":
-      return isRelated(record.createRevision, relation, compare.operand);
+      return relationHolds(record.createRevision, relation, compare.operand);
     case "mod":
-      return isRelated(record.modRevision, relation, compare.operand);
+      return relationHolds(record.modRevision, relation, compare.operand);
     case "lease":
-      return isRelated(etcdLeaseIdOf(record.lease, record.leaseAlias), relation, compare.operand);
+      return relationHolds(
+        etcdLeaseIdOf(record.lease, record.leaseAlias),
+        relation,
+        compare.operand,
+      );
   }
 }

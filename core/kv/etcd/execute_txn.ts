@@ -22,7 +22,7 @@ import type { EtcdPut, EtcdRange, EtcdTxn } from "./txn.ts";
 export function executeEtcdTxn(state: KvState, txn: EtcdTxn): TxnResponse | RefusalReason {
   const { revision } = state;
   const writes = new RevisionWrites(state);
-  const outcome = new Execution(state, writes).execute(txn);
+  const outcome = new EtcdTxnExecution(state, writes).execute(txn);
   if (typeof outcome === "string") writes.undo();
   else writes.finish();
   if (typeof outcome === "string" || writes.isEmpty) state.revision = revision;
@@ -37,7 +37,7 @@ const TOO_LARGE = "range_too_large";
  * An etcd transaction that is being executed. It counts work, deleted keys and response size
  * against `ETCD_LIMITS`.
  */
-class Execution implements EtcdReader {
+class EtcdTxnExecution implements EtcdReader {
   readonly #state: KvState;
   readonly #writes: RevisionWrites;
   #work = 0;
@@ -154,7 +154,7 @@ class Execution implements EtcdReader {
     });
     const result = { kind: "put", createRevision, modRevision, version } as const;
     if (!put.prevKv) return result;
-    return { ...result, prevKv: before === undefined ? null : this.#returned(before) };
+    return { ...result, prevKv: before === undefined ? null : this.#toResponseRecord(before) };
   }
 
   #delete(range: DeleteRangeOperation): OperationResult | RefusalReason {
@@ -184,7 +184,7 @@ class Execution implements EtcdReader {
     return { ...result, records };
   }
 
-  #returned(stored: StoredRecord): KvRecord {
+  #toResponseRecord(stored: StoredRecord): KvRecord {
     this.#responseBytes += ETCD_LIMITS.recordBytes + stored.contentBytes;
     return stored.toRecord();
   }

@@ -3,14 +3,14 @@
 import type { RangeResult } from "../commands/operation_result.ts";
 import type { KvRecord } from "../records/record.ts";
 import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
-import { passes, readEtcdRange } from "./range.ts";
+import { filterPredicateOf, readEtcdRange } from "./range.ts";
 import type { EtcdRange } from "./txn.ts";
 
 /**
  * The page size of a long range that is streamed in key order. So many records stay in memory while
  * the client reads.
  */
-const HELD_KEYS = 256;
+const STREAMED_PAGE_KEYS = 256;
 
 /**
  * The result of an etcd range read. If the range is long, `records` is empty, and `pages` reads the
@@ -52,7 +52,7 @@ export function pagingReader(
         const more = count > limit && (yield* exceedsLimit(reader, range));
         const isSorted = range.sortTarget !== "key";
         const read = () => isSorted ? sorter.pages(reader, range) : pagesByKey(reader, range);
-        const heldCount = Math.min(count, limit, isSorted ? Infinity : HELD_KEYS);
+        const heldCount = Math.min(count, limit, isSorted ? Infinity : STREAMED_PAGE_KEYS);
         return { ...counted, more, pages: { read, heldCount } };
       }
     }
@@ -86,9 +86,11 @@ function* pagesByKey(reader: EtcdReader, range: EtcdRange): Generator<readonly K
     descending: range.sortOrder === "descend",
     keysOnly,
     limit: filter === null ? left : Infinity,
-  }, { pageKeys: HELD_KEYS });
+  }, { pageKeys: STREAMED_PAGE_KEYS });
   for (const { records } of pages) {
-    const passed = filter === null ? records : records.filter(passes(filter)).slice(0, left);
+    const passed = filter === null
+      ? records
+      : records.filter(filterPredicateOf(filter)).slice(0, left);
     yield passed;
     left -= passed.length;
     if (left === 0) return;

@@ -9,7 +9,7 @@ import { SortedRecords } from "./sorted_records.ts";
 import type { EtcdRange, RevisionFilter } from "./txn.ts";
 
 /** Counting this many keys is one unit of work, since it takes as long as visiting one key. */
-const COUNTED_KEYS = 64;
+const COUNTED_KEYS_PER_WORK_UNIT = 64;
 
 /**
  * Returns why a revision cannot be read (it is compacted or in the future), or null if it can.
@@ -49,7 +49,7 @@ export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<Rang
   let count = 0;
   let isCounted = false;
   for (const page of pages) {
-    const passed = filter === null ? page.records : page.records.filter(passes(filter));
+    const passed = filter === null ? page.records : page.records.filter(filterPredicateOf(filter));
     if (sorted === null) records.push(...passed);
     else yield* sorted.add(passed);
     count += page.records.length;
@@ -66,7 +66,7 @@ export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<Rang
 }
 
 /** Returns a predicate that tells whether a record's revisions are within the bounds of a filter. */
-export function passes(
+export function filterPredicateOf(
   { modMin, modMax, createMin, createMax }: RevisionFilter,
 ): (record: KvRecord) => boolean {
   return ({ modRevision: mod, createRevision: create }: KvRecord) =>
@@ -78,12 +78,12 @@ function withoutValue(record: KvRecord): KvRecord {
 }
 
 /** A range of keys at a revision. */
-type KeysAt = KeyRange & { readonly revision: number };
+type RangeAtRevision = KeyRange & { readonly revision: number };
 
-function* countAt(reader: EtcdReader, keys: KeysAt): Steps<number> {
+function* countAt(reader: EtcdReader, keys: RangeAtRevision): Steps<number> {
   const { revision } = keys;
   let count = reader.count(keys);
-  yield count / COUNTED_KEYS;
+  yield count / COUNTED_KEYS_PER_WORK_UNIT;
   if (revision === reader.revision) return count;
   // Clients usually page through a list at a recent revision, since which few keys have changed. It
   // is then cheaper to correct the current count for those keys.
@@ -96,7 +96,7 @@ function* countAt(reader: EtcdReader, keys: KeysAt): Steps<number> {
   return count;
 }
 
-function* countByPages(reader: EtcdReader, keys: KeysAt): Steps<number> {
+function* countByPages(reader: EtcdReader, keys: RangeAtRevision): Steps<number> {
   let count = 0;
   for (const { records, work } of pagesOf(reader, { ...keys, keysOnly: true, limit: Infinity })) {
     count += records.length;
@@ -106,7 +106,7 @@ function* countByPages(reader: EtcdReader, keys: KeysAt): Steps<number> {
 }
 
 /** Returns the keys of a range that changed after a revision, or null if the reader does not know. */
-function* changedSince(reader: EtcdReader, keys: KeysAt): Steps<Set<Key> | null> {
+function* changedSince(reader: EtcdReader, keys: RangeAtRevision): Steps<Set<Key> | null> {
   const { start, end } = keys;
   const changed = new Set<Key>();
   let visits = 0;

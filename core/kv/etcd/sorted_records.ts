@@ -7,7 +7,7 @@ import { PAGE_KEYS, type Steps } from "./pages.ts";
 import type { EtcdRange } from "./txn.ts";
 
 /** The work of one comparison while sorting, as a fraction of the visit of one key. */
-const COMPARISON = 1 / 16;
+const COMPARISON_WORK = 1 / 16;
 
 const FIELDS = { version: "version", create: "createRevision", mod: "modRevision" } as const;
 
@@ -75,7 +75,7 @@ export class SortedRecords {
   }
 
   #compare(a: KvRecord, b: KvRecord): number {
-    this.#work += COMPARISON;
+    this.#work += COMPARISON_WORK;
     if (this.#field !== "value") {
       const field = FIELDS[this.#field];
       return this.#sign * (a[field] - b[field]);

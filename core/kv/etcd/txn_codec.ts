@@ -52,7 +52,7 @@ function readBranch(reader: ByteReader, depth: number): EtcdOperation[] {
 }
 
 function writeCompare(writer: ByteWriter, compare: EtcdCompare): void {
-  writeKeys(writer, compare);
+  writeKeyRange(writer, compare);
   writer.u8(TARGETS.tagOf(compare.target));
   writer.u8(RELATIONS.tagOf(compare.relation));
   if (compare.target === "value") writer.bytes(compare.operand);
@@ -60,7 +60,7 @@ function writeCompare(writer: ByteWriter, compare: EtcdCompare): void {
 }
 
 function readCompare(reader: ByteReader): EtcdCompare {
-  const { start, end } = readKeys(reader);
+  const { start, end } = readKeyRange(reader);
   const target = TARGETS.nameOf(reader.u8()) ?? reader.fail("Target of a compare is unknown");
   const relation = RELATIONS.nameOf(reader.u8()) ?? reader.fail("Relation is unknown");
   return target === "value"
@@ -74,7 +74,7 @@ function writeOperation(writer: ByteWriter, operation: EtcdOperation): void {
     case "put":
       return writePut(writer, operation);
     case "delete_range":
-      writeKeys(writer, operation);
+      writeKeyRange(writer, operation);
       return writer.flag(operation.prevKv === true);
     case "range":
       return writeRange(writer, operation);
@@ -89,7 +89,7 @@ function readOperation(reader: ByteReader, depth: number): EtcdOperation {
     case "put":
       return readPut(reader);
     case "delete_range": {
-      const { start, end } = readKeys(reader);
+      const { start, end } = readKeyRange(reader);
       return reader.flag() ? { kind, start, end, prevKv: true } : { kind, start, end };
     }
     case "range":
@@ -124,7 +124,7 @@ function readPut(reader: ByteReader): EtcdPut {
 
 function writeRange(writer: ByteWriter, range: EtcdRange): void {
   const { filter } = range;
-  writeKeys(writer, range);
+  writeKeyRange(writer, range);
   writer.varint(range.revision);
   writer.varint(range.limit);
   writer.u8(SORT_TARGETS.tagOf(range.sortTarget));
@@ -139,7 +139,7 @@ function writeRange(writer: ByteWriter, range: EtcdRange): void {
 }
 
 function readRange(reader: ByteReader): EtcdRange {
-  const { start, end } = readKeys(reader);
+  const { start, end } = readKeyRange(reader);
   return {
     kind: "range",
     start,
@@ -159,7 +159,7 @@ function readRange(reader: ByteReader): EtcdRange {
   };
 }
 
-function writeKeys(writer: ByteWriter, { start, end }: KeyRange): void {
+function writeKeyRange(writer: ByteWriter, { start, end }: KeyRange): void {
   const form = end === null ? NO_END : end === keyAfter(start) ? ONE_KEY : END;
   writer.byteString(start);
   writer.u8(form);
@@ -167,7 +167,7 @@ function writeKeys(writer: ByteWriter, { start, end }: KeyRange): void {
 }
 
 /** Reads a range. Its bounds may be one byte longer than a key. */
-function readKeys(reader: ByteReader): KeyRange {
+function readKeyRange(reader: ByteReader): KeyRange {
   const start = reader.byteString(STORED_KEY_BYTES_MAX + 1) as Key;
   if (reader.skip(ONE_KEY)) return { start, end: keyAfter(start) };
   return { start, end: reader.flag() ? reader.byteString(STORED_KEY_BYTES_MAX + 1) as Key : null };

@@ -27,7 +27,7 @@ const DRIFT_MS_MAX = 2_000;
  * A leader's timestamp is used as the date if it is within this distance of the date that a
  * quorum's clocks imply.
  */
-const TRUST_MS = 3_000;
+const LEADER_TIME_TOLERANCE_MS = 3_000;
 
 /**
  * A clock that advances with the timestamps of log entries. It never goes back, and is equal on all
@@ -40,7 +40,7 @@ export class ReplicatedClock {
    * The date from the last `set_time` command, and the replicated time at which that was applied.
    * Null before the first one.
    */
-  #set: { readonly dateMs: number; readonly atMs: number } | null = null;
+  #quorumDate: { readonly dateMs: number; readonly atMs: number } | null = null;
 
   /** The time in milliseconds, roughly since 1970 by the clock of the first leader. */
   get nowMs(): number {
@@ -49,18 +49,18 @@ export class ReplicatedClock {
 
   /** Whether the clocks of a quorum have ever set the date. */
   get isSet(): boolean {
-    return this.#set !== null;
+    return this.#quorumDate !== null;
   }
 
   /**
    * The date of the last entry, in milliseconds since 1970. It is the leader's timestamp, which is
-   * more precise, unless that is more than `TRUST_MS` from the date that the last `set_time`
-   * implies.
+   * more precise, unless that is more than `LEADER_TIME_TOLERANCE_MS` from the date that the last
+   * `set_time` implies.
    */
   get dateMs(): number {
     const { timeMs } = this.#last;
     const dateMs = this.#dateAt(this.#nowMs) ?? timeMs;
-    return Math.abs(timeMs - dateMs) <= TRUST_MS ? timeMs : dateMs;
+    return Math.abs(timeMs - dateMs) <= LEADER_TIME_TOLERANCE_MS ? timeMs : dateMs;
   }
 
   /**
@@ -68,7 +68,7 @@ export class ReplicatedClock {
    * from it.
    */
   set(dateMs: number): void {
-    this.#set = { dateMs, atMs: this.#nowMs };
+    this.#quorumDate = { dateMs, atMs: this.#nowMs };
   }
 
   /**
@@ -80,7 +80,9 @@ export class ReplicatedClock {
   }
 
   #dateAt(nowMs: number): number | null {
-    return this.#set === null ? null : this.#set.dateMs + nowMs - this.#set.atMs;
+    return this.#quorumDate === null
+      ? null
+      : this.#quorumDate.dateMs + nowMs - this.#quorumDate.atMs;
   }
 
   /** Advances to the timestamp of an entry. */
@@ -99,7 +101,7 @@ export class ReplicatedClock {
   /**
    * Whether the clock has seen an entry of `term`. Only then is {@linkcode ReplicatedClock.at} exact.
    */
-  knows(term: number): boolean {
+  hasSeenTerm(term: number): boolean {
     return this.#last.term === term;
   }
 
@@ -109,10 +111,10 @@ export class ReplicatedClock {
     writer.varint(this.#last.term);
     writer.varint(this.#last.timeMs);
     if (version < STATE_VERSIONS.deadlines) return;
-    writer.flag(this.#set !== null);
-    if (this.#set === null) return;
-    writer.varint(this.#set.dateMs);
-    writer.varint(this.#set.atMs);
+    writer.flag(this.#quorumDate !== null);
+    if (this.#quorumDate === null) return;
+    writer.varint(this.#quorumDate.dateMs);
+    writer.varint(this.#quorumDate.atMs);
   }
 
   /** Reads the clock that {@linkcode ReplicatedClock.writeTo} wrote. */
@@ -121,7 +123,7 @@ export class ReplicatedClock {
     clock.#nowMs = reader.varint();
     clock.#last = { term: reader.varint(), timeMs: reader.varint() };
     if (version >= STATE_VERSIONS.deadlines && reader.flag()) {
-      clock.#set = { dateMs: reader.varint(), atMs: reader.varint() };
+      clock.#quorumDate = { dateMs: reader.varint(), atMs: reader.varint() };
     }
     return clock;
   }

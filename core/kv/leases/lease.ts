@@ -73,12 +73,12 @@ export class LeaseTable implements LeaseReader {
 
   /** Returns the lease with this id, or undefined. */
   get(id: number): Lease | undefined {
-    return this.#byId.get(placeOf(id));
+    return this.#byId.get(idKeyOf(id));
   }
 
   /** Returns the number of attached keys. */
   countOf(id: number): number {
-    const place = placeOf(id);
+    const place = idKeyOf(id);
     return this.#keys.count(place, prefixEnd(place));
   }
 
@@ -97,8 +97,8 @@ export class LeaseTable implements LeaseReader {
 
   /** Returns the first attached key from `from` on, or undefined. */
   keyFrom(id: number, from: Key): Key | undefined {
-    const found = this.#keys.ceiling(keyPlaceOf(id, from));
-    return found?.[0].startsWith(placeOf(id)) ? found[1] : undefined;
+    const found = this.#keys.ceiling(attachmentKeyOf(id, from));
+    return found?.[0].startsWith(idKeyOf(id)) ? found[1] : undefined;
   }
 
   /** Returns at most `limit` lease ids greater than `after`, in order. */
@@ -121,7 +121,7 @@ export class LeaseTable implements LeaseReader {
    * that were set by the same write. Deadlines that were set after `revision` are skipped, because
    * the clocks were read before them.
    */
-  firstPassed({ timeMs, revision }: QuorumTime): readonly Lease[] {
+  firstPastDeadline({ timeMs, revision }: QuorumTime): readonly Lease[] {
     const passed: Lease[] = [];
     // The leases of one write have consecutive ids, so they are adjacent in the index.
     this.#byDeadline.scan(KEY_FIRST, (_, lease) => {
@@ -137,13 +137,13 @@ export class LeaseTable implements LeaseReader {
   /** Adds a lease, or replaces the one with its id. */
   set(lease: Lease): void {
     const before = this.get(lease.id);
-    if (before !== undefined) this.#queueOf(before).delete(expiryPlaceOf(before));
-    this.#byId.set(placeOf(lease.id), lease);
-    this.#queueOf(lease).set(expiryPlaceOf(lease), lease);
+    if (before !== undefined) this.#expiryIndexOf(before).delete(expiryKeyOf(before));
+    this.#byId.set(idKeyOf(lease.id), lease);
+    this.#expiryIndexOf(lease).set(expiryKeyOf(lease), lease);
     if (before === undefined && !lease.isImplicit) this.#keyBytes.set(lease.id, 0);
   }
 
-  #queueOf({ deadlineRevision }: Lease): Tree<Lease> {
+  #expiryIndexOf({ deadlineRevision }: Lease): Tree<Lease> {
     return deadlineRevision === undefined ? this.#byExpiry : this.#byDeadline;
   }
 
@@ -155,7 +155,7 @@ export class LeaseTable implements LeaseReader {
   /** Attaches a key to a lease. */
   attach(id: number, key: Key): void {
     const { size } = this.#keys;
-    this.#keys.set(keyPlaceOf(id, key), key);
+    this.#keys.set(attachmentKeyOf(id, key), key);
     if (this.#keys.size > size) this.#addKeyBytes(id, key.length);
   }
 
@@ -164,7 +164,7 @@ export class LeaseTable implements LeaseReader {
    * deletes it too.
    */
   detach(id: number, key: Key): void {
-    this.#keys.delete(keyPlaceOf(id, key));
+    this.#keys.delete(attachmentKeyOf(id, key));
     this.#addKeyBytes(id, -key.length);
     const lease = this.get(id);
     if (lease?.isImplicit === true) this.#delete(lease);
@@ -172,8 +172,8 @@ export class LeaseTable implements LeaseReader {
 
   /** Deletes a lease without keys. */
   #delete(lease: Lease): void {
-    this.#byId.delete(placeOf(lease.id));
-    this.#queueOf(lease).delete(expiryPlaceOf(lease));
+    this.#byId.delete(idKeyOf(lease.id));
+    this.#expiryIndexOf(lease).delete(expiryKeyOf(lease));
     this.#keyBytes.delete(lease.id);
   }
 
@@ -181,7 +181,7 @@ export class LeaseTable implements LeaseReader {
   end(lease: Lease): Key[] {
     const places: Key[] = [];
     const found: Key[] = [];
-    const place = placeOf(lease.id);
+    const place = idKeyOf(lease.id);
     this.#keys.scan(place, (at, key) => {
       if (!at.startsWith(place)) return false;
       places.push(at);
@@ -199,7 +199,7 @@ export class LeaseTable implements LeaseReader {
     const keys = this.#keys.view();
     return {
       size: byId.size,
-      get: (id) => byId.get(placeOf(id)),
+      get: (id) => byId.get(idKeyOf(id)),
       keysOf: (id) => keysIn(keys, id),
       ids: (after, limit) => idsIn(byId, { after, limit }),
     };
@@ -212,11 +212,11 @@ export function writeLease(writer: ByteWriter, lease: Lease): void {
   writer.varint(lease.ttlMs);
   writer.varint(lease.expiresMs);
   if (lease.alias !== undefined) {
-    writer.u8(ALIAS);
+    writer.u8(ALIAS_TAG);
     return writer.i64(lease.alias);
   }
   if (lease.deadlineRevision === undefined) return writer.flag(lease.isImplicit);
-  writer.u8(DEADLINE);
+  writer.u8(DEADLINE_TAG);
   writer.varint(lease.deadlineRevision);
 }
 
@@ -224,13 +224,13 @@ export function writeLease(writer: ByteWriter, lease: Lease): void {
  * In an encoded lease, the byte that replaces the `isImplicit` flag (0 or 1) if the lease has a
  * deadline. `deadlineRevision` follows.
  */
-const DEADLINE = 2;
+const DEADLINE_TAG = 2;
 
 /**
  * In an encoded lease, the byte that replaces the `isImplicit` flag (0 or 1) if the lease has a
  * separate id for etcd clients. That id follows.
  */
-const ALIAS = 3;
+const ALIAS_TAG = 3;
 
 /**
  * Reads a lease that {@linkcode writeLease} wrote.
@@ -245,15 +245,17 @@ export function readLeaseEntry(reader: ByteReader): Lease {
   if (ttlMs === 0 || ttlMs > ETCD_LIMITS.leaseTtlMsMax) {
     reader.fail("Time to live is out of bounds");
   }
-  if (reader.skip(ALIAS)) return { id, ttlMs, expiresMs, isImplicit: false, alias: reader.i64() };
-  return reader.skip(DEADLINE)
+  if (reader.skip(ALIAS_TAG)) {
+    return { id, ttlMs, expiresMs, isImplicit: false, alias: reader.i64() };
+  }
+  return reader.skip(DEADLINE_TAG)
     ? { id, ttlMs, expiresMs, isImplicit: true, deadlineRevision: reader.varint() }
     : { id, ttlMs, expiresMs, isImplicit: reader.flag() };
 }
 
 function keysIn(keys: TreeReader<Key>, id: number): Key[] {
   const found: Key[] = [];
-  const place = placeOf(id);
+  const place = idKeyOf(id);
   keys.scan(place, (at, key) => at.startsWith(place) && found.push(key) > 0);
   return found;
 }
@@ -264,19 +266,19 @@ function idsIn(
 ): number[] {
   const ids: number[] = [];
   if (after >= Number.MAX_SAFE_INTEGER) return ids;
-  leases.scan(placeOf(after + 1), (_, { id }) => ids.length < limit && ids.push(id) > 0);
+  leases.scan(idKeyOf(after + 1), (_, { id }) => ids.length < limit && ids.push(id) > 0);
   return ids;
 }
 
-function placeOf(id: number): Key {
+function idKeyOf(id: number): Key {
   return numberKey(id) as Key;
 }
 
-function expiryPlaceOf({ id, expiresMs }: Lease): Key {
+function expiryKeyOf({ id, expiresMs }: Lease): Key {
   return `${numberKey(expiresMs)}${numberKey(id)}` as Key;
 }
 
-function keyPlaceOf(id: number, key: Key): Key {
+function attachmentKeyOf(id: number, key: Key): Key {
   return `${numberKey(id)}${key}` as Key;
 }
 

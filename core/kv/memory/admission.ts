@@ -2,10 +2,10 @@
 // the command.
 
 import type { Admission, MemoryLimit } from "../../replica/state_machine.ts";
-import { isRepeated, parseRequest } from "../apply/execute.ts";
+import { isDuplicateOrExpired, parseRequest } from "../apply/execute.ts";
 import { growthBytesOf } from "../commands/command_traits.ts";
 import type { KvState } from "../state.ts";
-import { BYTES_PER_BYTE } from "./growth.ts";
+import { GROWTH_PER_PAYLOAD_BYTE } from "./growth.ts";
 import { freeBytesOf, liveBytesOf } from "./quota.ts";
 import { memoryUsageOf } from "./usage.ts";
 
@@ -13,7 +13,7 @@ import { memoryUsageOf } from "./usage.ts";
  * Admission skips decoding a command if the free memory would hold this many commands of its
  * length, even at their worst-case growth.
  */
-const UNREAD_COMMANDS_MIN = 64;
+const SKIP_DECODING_MARGIN = 64;
 
 /**
  * Decides whether the leader may propose a command under the memory quota. Returns the command's
@@ -29,11 +29,11 @@ export function admit(
   const freeBytes = freeBytesOf(usage, quotaBytes);
   const unusedBytes = quotaBytes - liveBytesOf(usage, quotaBytes) - usage.history;
   const leftBytes = Math.min(freeBytes, unusedBytes) - pendingBytes;
-  const roughBytes = payload.length * BYTES_PER_BYTE;
-  if (roughBytes * UNREAD_COMMANDS_MIN < leftBytes) return roughBytes;
+  const roughBytes = payload.length * GROWTH_PER_PAYLOAD_BYTE;
+  if (roughBytes * SKIP_DECODING_MARGIN < leftBytes) return roughBytes;
   const command = parseRequest(payload)?.command;
   const growthBytes = command === undefined ? 0 : growthBytesOf(command);
   if (command === undefined || growthBytes === 0 || leftBytes > 0) return growthBytes;
-  if (isRepeated(state, command)) return 0;
+  if (isDuplicateOrExpired(state, command)) return 0;
   return freeBytes > 0 ? "wait" : "refuse";
 }

@@ -17,19 +17,19 @@ const KEY_COPIES = 7;
  * Upper bound of the fixed memory that one written key adds across the record, index, history,
  * change log, lease and audit, with the longest possible author.
  */
-export const WRITE_BYTES = 1_536;
+export const WRITE_OVERHEAD_BYTES = 1_536;
 
 /**
  * Upper bound of the memory that each byte of an encoded command can add to the state. It assumes
  * the smallest write, which takes four bytes.
  */
-export const BYTES_PER_BYTE: number = WRITE_BYTES / 4 + KEY_COPIES;
+export const GROWTH_PER_PAYLOAD_BYTE: number = WRITE_OVERHEAD_BYTES / 4 + KEY_COPIES;
 
 /** Returns an upper bound of the memory that an atomic write of Deno KV adds. */
-export function mutationsBytesOf({ mutations }: AtomicWriteRequest): number {
+export function atomicWriteGrowthOf({ mutations }: AtomicWriteRequest): number {
   return sumOf(mutations, (mutation) => {
-    if ("value" in mutation) return writeBytesOf(mutation.key, mutation.value.value);
-    return "operand" in mutation ? writeBytesOf(mutation.key, mutation.operand.value) : 0;
+    if ("value" in mutation) return writeGrowthOf(mutation.key, mutation.value.value);
+    return "operand" in mutation ? writeGrowthOf(mutation.key, mutation.operand.value) : 0;
   });
 }
 
@@ -37,29 +37,30 @@ export function mutationsBytesOf({ mutations }: AtomicWriteRequest): number {
  * Returns an upper bound of the memory that a change of access adds. Only roles count: tokens do
  * not, because their number is limited.
  */
-export function authChangeBytesOf(change: AuthChange): number {
+export function authChangeGrowthOf(change: AuthChange): number {
   if (change.kind !== "put_role") return 0;
   const { read, write } = change.role;
-  return WRITE_BYTES + sumOf([...read, ...write], ({ length }) => length + OVERHEAD_BYTES.string);
+  return WRITE_OVERHEAD_BYTES +
+    sumOf([...read, ...write], ({ length }) => length + OVERHEAD_BYTES.string);
 }
 
 /** Returns an upper bound of the memory that a transaction adds, whichever branch runs. */
-export function txnBytesOf({ operations, otherwise = [] }: TxnRequest | EtcdTxn): number {
-  return Math.max(branchBytesOf(operations), branchBytesOf(otherwise));
+export function txnGrowthOf({ operations, otherwise = [] }: TxnRequest | EtcdTxn): number {
+  return Math.max(branchGrowthOf(operations), branchGrowthOf(otherwise));
 }
 
-function branchBytesOf(operations: readonly (Operation | EtcdOperation)[]): number {
-  return sumOf(operations, operationBytesOf);
+function branchGrowthOf(operations: readonly (Operation | EtcdOperation)[]): number {
+  return sumOf(operations, operationGrowthOf);
 }
 
-function operationBytesOf(operation: Operation | EtcdOperation): number {
+function operationGrowthOf(operation: Operation | EtcdOperation): number {
   switch (operation.kind) {
     case "put":
-      return writeBytesOf(operation.key, operation.value);
+      return writeGrowthOf(operation.key, operation.value);
     case "increment":
-      return writeBytesOf(operation.key);
+      return writeGrowthOf(operation.key);
     case "commit":
-      return txnBytesOf(operation);
+      return txnGrowthOf(operation);
     case "delete":
     case "delete_range":
     case "get":
@@ -68,8 +69,8 @@ function operationBytesOf(operation: Operation | EtcdOperation): number {
   }
 }
 
-function writeBytesOf(key: Key, value?: Uint8Array): number {
-  return WRITE_BYTES + KEY_COPIES * key.length + (value?.length ?? 0);
+function writeGrowthOf(key: Key, value?: Uint8Array): number {
+  return WRITE_OVERHEAD_BYTES + KEY_COPIES * key.length + (value?.length ?? 0);
 }
 
 function sumOf<T>(items: readonly T[], bytesOf: (item: T) => number): number {

@@ -60,7 +60,7 @@ export type HistoryFate = "kept" | "shortened" | "lost";
 export function fateOf(state: HistoryState, change: Footprint): HistoryFate {
   const { revisions, retention: { revisionsMax }, memory } = state;
   const ownBytes = change.historyBytes + change.revisions * REVISION_BYTES;
-  const bytesMax = bytesMaxOf(state, change.liveBytes);
+  const bytesMax = historyLimitBytesOf(state, change.liveBytes);
   const isTooLong = revisions + change.revisions > revisionsMax * REVISIONS_SLACK;
   if (ownBytes > bytesMax || (isTooLong && change.revisions > revisionsMax)) return "lost";
   const isShortened = memory.historyBytes + ownBytes > bytesMax ||
@@ -81,7 +81,7 @@ export function isMuchShorter(left: number, revisions: number): boolean {
  * it.
  */
 export function isOverLimit(state: HistoryState): boolean {
-  return state.revisions > 0 && (state.memory.historyBytes > bytesMaxOf(state, 0) ||
+  return state.revisions > 0 && (state.memory.historyBytes > historyLimitBytesOf(state, 0) ||
     state.revisions > state.retention.revisionsMax * REVISIONS_SLACK);
 }
 
@@ -90,7 +90,7 @@ export function fillsStore(memory: HistoryState["memory"], change: Footprint): b
   return freeBytesOf(usageAfter(memory, change.liveBytes), memory.quotaBytes) <= 0;
 }
 
-function bytesMaxOf({ retention, memory }: HistoryState, growthBytes: number): number {
+function historyLimitBytesOf({ retention, memory }: HistoryState, growthBytes: number): number {
   const usage = usageAfter(memory, growthBytes);
   return Math.min(retention.bytesMax, historyBytesMaxOf(usage, memory.quotaBytes));
 }

@@ -18,7 +18,7 @@ export interface MemberQuota {
 }
 
 /** Returns the smallest of the members' quotas in bytes, or infinity if there are none. */
-export function smallestOf(quotas: readonly MemberQuota[]): number {
+export function smallestQuotaOf(quotas: readonly MemberQuota[]): number {
   return quotas.reduce((smallest, { bytes }) => Math.min(smallest, bytes), Infinity);
 }
 

@@ -5,8 +5,8 @@ import type { MemoryJson } from "../../api/memory.ts";
 import { type MemoryUsage, usedBytesOf } from "./usage.ts";
 
 /** The smallest and the largest fraction of the quota that is allowed for history. */
-const HISTORY_PART_MIN = 1 / 32;
-const HISTORY_PART_MAX = 1 / 4;
+const HISTORY_FRACTION_MIN = 1 / 32;
+const HISTORY_FRACTION_MAX = 1 / 4;
 
 /**
  * Once live data reaches this fraction of the quota, the memory level is `high` and operators are
@@ -15,7 +15,7 @@ const HISTORY_PART_MAX = 1 / 4;
 export const HIGH_PART = 0.8;
 
 /** Cached replies count as live data only up to this fraction of the quota. */
-const REPLIES_PART_MAX = 1 / 4;
+const REPLIES_FRACTION_MAX = 1 / 4;
 
 /**
  * Returns the memory of live data, which no compaction frees. Cached replies count only up to a
@@ -24,12 +24,12 @@ const REPLIES_PART_MAX = 1 / 4;
  */
 export function liveBytesOf(usage: MemoryUsage, quotaBytes: number): number {
   const { records, replies, leases, auth } = usage;
-  return records + leases + auth + Math.min(replies, quotaBytes * REPLIES_PART_MAX);
+  return records + leases + auth + Math.min(replies, quotaBytes * REPLIES_FRACTION_MAX);
 }
 
 /** Returns the bytes by which live data may grow. A store with 0 or less is full. */
 export function freeBytesOf(usage: MemoryUsage, quotaBytes: number): number {
-  return quotaBytes * (1 - HISTORY_PART_MIN) - liveBytesOf(usage, quotaBytes);
+  return quotaBytes * (1 - HISTORY_FRACTION_MIN) - liveBytesOf(usage, quotaBytes);
 }
 
 /**
@@ -39,9 +39,9 @@ export function freeBytesOf(usage: MemoryUsage, quotaBytes: number): number {
 export function historyBytesMaxOf(usage: MemoryUsage, quotaBytes: number): number {
   const bytes = Math.min(
     (quotaBytes - liveBytesOf(usage, quotaBytes)) / 2,
-    quotaBytes * HISTORY_PART_MAX,
+    quotaBytes * HISTORY_FRACTION_MAX,
   );
-  return Math.max(bytes, quotaBytes * HISTORY_PART_MIN);
+  return Math.max(bytes, quotaBytes * HISTORY_FRACTION_MIN);
 }
 
 /**

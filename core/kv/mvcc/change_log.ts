@@ -14,16 +14,16 @@ type ChangedKeys = Key | string[] | undefined;
 export class ChangeLog {
   readonly #chunks = new Map<number, ChangedKeys[]>();
   /**
-   * The revision that keys were last added to. `#open` buffers its keys until they are moved to
+   * The revision that keys were last added to. `#pendingKeys` buffers its keys until they are moved to
    * `#chunks`.
    */
-  #openRevision = 0;
-  #open: Key[] = [];
+  #pendingRevision = 0;
+  #pendingKeys: Key[] = [];
   /**
    * An LRU cache of the unpacked, sorted keys of revisions with many keys, since such a revision is
    * read many times.
    */
-  readonly #decoded = new Map<number, readonly Key[]>();
+  readonly #unpackedCache = new Map<number, readonly Key[]>();
   #size = 0;
   #keyBytes = 0;
 
@@ -39,9 +39,11 @@ export class ChangeLog {
 
   /** Adds `key` to the changes of `revision`. */
   add(revision: number, key: Key): void {
-    if (revision !== this.#openRevision || this.#open.length === JOINED_KEYS_MAX) this.#close();
-    this.#openRevision = revision;
-    this.#open.push(key);
+    if (revision !== this.#pendingRevision || this.#pendingKeys.length === PENDING_KEYS_MAX) {
+      this.#flushPending();
+    }
+    this.#pendingRevision = revision;
+    this.#pendingKeys.push(key);
     this.#size++;
     this.#keyBytes += key.length;
   }
@@ -57,22 +59,24 @@ export class ChangeLog {
 
   /** Returns the keys that `revision` changed, in order. */
   keysAt(revision: number): readonly Key[] {
-    this.#close();
+    this.#flushPending();
     const changed = this.#chunks.get(chunkOf(revision))?.[revision % CHUNK_REVISIONS];
     if (changed === undefined) return NONE;
     if (typeof changed === "string") return [changed];
-    const keys = this.#decoded.get(revision) ?? split(changed).sort(compareKeys);
-    if (keys.length < DECODED_KEYS_MIN) return keys;
-    this.#decoded.delete(revision);
-    this.#decoded.set(revision, keys);
-    if (this.#decoded.size > DECODED_MAX) this.#decoded.delete(this.#decoded.keys().next().value!);
+    const keys = this.#unpackedCache.get(revision) ?? unpackKeys(changed).sort(compareKeys);
+    if (keys.length < CACHED_REVISION_KEYS_MIN) return keys;
+    this.#unpackedCache.delete(revision);
+    this.#unpackedCache.set(revision, keys);
+    if (this.#unpackedCache.size > CACHED_REVISIONS_MAX) {
+      this.#unpackedCache.delete(this.#unpackedCache.keys().next().value!);
+    }
     return keys;
   }
 
   /** Drops `revision`. The caller must drop all revisions in order. */
   forget(revision: number): void {
-    this.#close();
-    this.#decoded.delete(revision);
+    this.#flushPending();
+    this.#unpackedCache.delete(revision);
     const slot = revision % CHUNK_REVISIONS;
     if (slot === CHUNK_REVISIONS - 1) this.#chunks.delete(chunkOf(revision));
     else this.#chunks.get(chunkOf(revision))?.fill(undefined, slot, slot + 1);
@@ -80,20 +84,20 @@ export class ChangeLog {
 
   /** Returns a read-only copy of the log. Dropping a revision later does not affect the copy. */
   view(): Pick<ChangeLog, "keysAt"> {
-    this.#close();
+    this.#flushPending();
     const view = new ChangeLog();
     for (const [number, chunk] of this.#chunks) view.#chunks.set(number, chunk.slice());
-    for (const [revision, keys] of this.#decoded) view.#decoded.set(revision, keys);
+    for (const [revision, keys] of this.#unpackedCache) view.#unpackedCache.set(revision, keys);
     return view;
   }
 
-  /** Moves the keys that are buffered in `#open` to their revision's slot in `#chunks`. */
-  #close(): void {
-    const keys = this.#open;
-    const revision = this.#openRevision;
+  /** Moves the keys that are buffered in `#pendingKeys` to their revision's slot in `#chunks`. */
+  #flushPending(): void {
+    const keys = this.#pendingKeys;
+    const revision = this.#pendingRevision;
     if (keys.length === 0) return;
-    this.#open = [];
-    this.#decoded.delete(revision);
+    this.#pendingKeys = [];
+    this.#unpackedCache.delete(revision);
     let chunk = this.#chunks.get(chunkOf(revision));
     if (chunk === undefined) {
       chunk = new Array<ChangedKeys>(CHUNK_REVISIONS).fill(undefined);
@@ -101,11 +105,13 @@ export class ChangeLog {
     }
     const slot = revision % CHUNK_REVISIONS;
     const before = chunk[slot];
-    if (before === undefined) chunk[slot] = keys.length === 1 ? keys[0] : [join("", keys)];
-    else if (typeof before === "string") chunk[slot] = [join("", [before, ...keys])];
+    if (before === undefined) chunk[slot] = keys.length === 1 ? keys[0] : [packKeys("", keys)];
+    else if (typeof before === "string") chunk[slot] = [packKeys("", [before, ...keys])];
     // A restore adds changes in the order of keys, so the keys of one revision may arrive one at a
     // time.
-    else before.push(join(before.at(-1)!.length < SHORT_LENGTH ? before.pop()! : "", keys));
+    else {before.push(
+        packKeys(before.at(-1)!.length < PACKED_LENGTH_TARGET ? before.pop()! : "", keys),
+      );}
   }
 }
 
@@ -114,13 +120,13 @@ function chunkOf(revision: number): number {
 }
 
 /** Appends keys to a packed string, each preceded by its length in two characters. */
-function join(joined: string, keys: readonly Key[]): string {
+function packKeys(joined: string, keys: readonly Key[]): string {
   const parts = [joined];
   for (const key of keys) parts.push(String.fromCharCode(key.length >>> 8, key.length & 0xff), key);
   return parts.join("");
 }
 
-function split(strings: readonly string[]): Key[] {
+function unpackKeys(strings: readonly string[]): Key[] {
   const keys: Key[] = [];
   for (const joined of strings) {
     for (let at = 0; at < joined.length;) {
@@ -137,12 +143,12 @@ function compareKeys(a: Key, b: Key): number {
 }
 
 const CHUNK_REVISIONS = 1_024;
-const JOINED_KEYS_MAX = 128;
+const PENDING_KEYS_MAX = 128;
 /**
  * More keys are appended to a packed string while it is shorter than this. Otherwise a new string
  * is started.
  */
-const SHORT_LENGTH = 512;
-const DECODED_KEYS_MIN = 64;
-const DECODED_MAX = 4;
+const PACKED_LENGTH_TARGET = 512;
+const CACHED_REVISION_KEYS_MIN = 64;
+const CACHED_REVISIONS_MAX = 4;
 const NONE: readonly Key[] = [];

@@ -87,8 +87,8 @@ export class CompactedDeletions {
 function merge(ranges: readonly DeletedRange[], countMax: number, merged: DeletedRange[]): void {
   if (ranges.length <= countMax) return void merged.push(...ranges);
   if (countMax === 1) return void merged.push(unionOf(ranges));
-  const ends = branchEndsOf(ranges);
-  const share = shareOf(ends.map((end, at) => at === 0 ? end : end - ends[at - 1]!), countMax);
+  const ends = groupEndsOf(ranges);
+  const share = fairShareOf(ends.map((end, at) => at === 0 ? end : end - ends[at - 1]!), countMax);
   // If there are more groups than `countMax`, neighbouring groups are merged into one range.
   const stride = Math.ceil(ends.length / countMax);
   for (let at = 0; at < ends.length; at += stride) {
@@ -100,7 +100,7 @@ function merge(ranges: readonly DeletedRange[], countMax: number, merged: Delete
  * Groups two or more sorted ranges by the first byte in which their starts differ. Returns the
  * index after each group.
  */
-function branchEndsOf(ranges: readonly DeletedRange[]): number[] {
+function groupEndsOf(ranges: readonly DeletedRange[]): number[] {
   const byteOf = (at: number) => ranges[at]!.start.charCodeAt(common);
   let common = 0;
   while (byteOf(0) === byteOf(ranges.length - 1)) common++;
@@ -115,7 +115,7 @@ function branchEndsOf(ranges: readonly DeletedRange[]): number[] {
  * Returns the largest cap on each group's size under which the sizes add up to at most `total`; at
  * least 1.
  */
-function shareOf(sizes: readonly number[], total: number): number {
+function fairShareOf(sizes: readonly number[], total: number): number {
   for (let share = 1;;) {
     const left = sizes.reduce((left, size) => left - Math.min(size, share), total);
     const more = Math.floor(left / sizes.filter((size) => size > share).length);

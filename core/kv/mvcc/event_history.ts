@@ -39,13 +39,13 @@ export interface EventQuery {
  * Returns the positions of the watches that are up to date. `next` is the revision that a watch
  * reads next.
  */
-type Readers = () => Iterable<{ readonly next: number }>;
+type WatchPositions = () => Iterable<{ readonly next: number }>;
 
 /**
  * A view of the state from just before a compaction took effect, from which watches can still read
  * the compacted events.
  */
-interface View extends EventSource {
+interface PreCompactionView extends EventSource {
   /** The last revision whose events the compaction removed. */
   readonly lastRevision: number;
   readonly expiresMs: number;
@@ -66,14 +66,14 @@ export const VIEW_MS_MAX = 30_000;
  */
 export class EventHistory {
   readonly #store: Store;
-  readonly #readers: Readers;
-  #views: View[] = [];
+  readonly #readers: WatchPositions;
+  #views: PreCompactionView[] = [];
 
   /**
    * `readers` returns the watches for which a view is kept when a compaction removes their unread
    * events.
    */
-  constructor(store: Store, readers: Readers) {
+  constructor(store: Store, readers: WatchPositions) {
     this.#store = store;
     this.#readers = readers;
   }
@@ -131,7 +131,9 @@ export class EventHistory {
       const source = this.#sourceOf(revision);
       if (source === undefined) return;
       const event = eventOf(source, key, { revision, left });
-      yield previous === "all" && event.isBeforeCut ? this.#uncut(event, revision) : event;
+      yield previous === "all" && event.isBeforeCut
+        ? this.#withPreviousValue(event, revision)
+        : event;
     }
   }
 
@@ -161,7 +163,7 @@ export class EventHistory {
    * Adds the previous value to an event from which it was left out. The value is not copied: taking
    * a view keeps the store from reusing its memory.
    */
-  #uncut({ isBeforeCut: _, ...event }: KvEvent, revision: number): KvEvent {
+  #withPreviousValue({ isBeforeCut: _, ...event }: KvEvent, revision: number): KvEvent {
     const history = this.#viewOf(revision)?.history ?? this.#store[HISTORY].state.history.view();
     const before = history.at(event.before!.key, revision - 1)!.toRecord({ asViews: true });
     return { ...event, before };
@@ -172,7 +174,7 @@ export class EventHistory {
     return revision > state.compactRevision ? state : this.#viewOf(revision);
   }
 
-  #viewOf(revision: number): View | undefined {
+  #viewOf(revision: number): PreCompactionView | undefined {
     return this.#views.find((view) =>
       revision > view.compactRevision && revision <= view.lastRevision
     );
@@ -182,7 +184,7 @@ export class EventHistory {
    * Whether some watch has yet to read revisions of this view. A watch that is further behind
    * counts only if an earlier view still has its next revision.
    */
-  #isNeeded(view: Pick<View, "compactRevision" | "lastRevision">): boolean {
+  #isNeeded(view: Pick<PreCompactionView, "compactRevision" | "lastRevision">): boolean {
     for (const { next } of this.#readers()) {
       const isKept = next > view.compactRevision || this.#sourceOf(next) !== undefined;
       if (next <= view.lastRevision && isKept) return true;

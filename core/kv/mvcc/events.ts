@@ -61,14 +61,14 @@ export function* eventsAt(
   { isWanted }: { readonly isWanted: (key: Key) => boolean },
 ): Generator<KvEvent, undefined> {
   const left = { beforeBytes: LIMITS.listBytesMax };
-  checkKept(source, revision);
+  requireEventsReadable(source, revision);
   for (const key of source.changes.keysAt(revision).filter(isWanted)) {
-    checkKept(source, revision);
+    requireEventsReadable(source, revision);
     yield eventOf(source, key, { revision, left });
   }
 }
 
-function checkKept(source: EventSource, revision: number): void {
+function requireEventsReadable(source: EventSource, revision: number): void {
   invariant(
     revision > source.compactRevision && revision <= source.revision,
     "events are read only for a revision that is neither compacted nor in the future",

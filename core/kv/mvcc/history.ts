@@ -42,7 +42,7 @@ export interface Versions {
 const MOD_REVISION = 0;
 const END_REVISION = 1;
 const ADDRESS = 2;
-const FIELDS = 3;
+const FIELDS_PER_VERSION = 3;
 
 /** Read access to the history or a view of it. */
 export class HistoryReader {
@@ -70,7 +70,7 @@ export class HistoryReader {
   last(key: Key, revision: number): PastRecord | undefined {
     const versions = this.#tree.get(key);
     if (versions === undefined) return undefined;
-    const at = firstAfter(versions, revision) - FIELDS;
+    const at = indexOfFirstAfter(versions, revision) - FIELDS_PER_VERSION;
     return at < versions.start ? undefined : this.read(key, versions, at);
   }
 
@@ -88,8 +88,8 @@ export class HistoryReader {
   scan(after: PastRecord | null, visit: (past: PastRecord) => boolean): void {
     const { key: lastKey = KEY_FIRST, modRevision: lastRevision = 0 } = after?.record ?? {};
     this.#tree.scan(lastKey, (key, versions) => {
-      const from = key === lastKey ? firstAfter(versions, lastRevision) : versions.start;
-      for (let at = from; at < versions.end; at += FIELDS) {
+      const from = key === lastKey ? indexOfFirstAfter(versions, lastRevision) : versions.start;
+      for (let at = from; at < versions.end; at += FIELDS_PER_VERSION) {
         if (!visit(this.read(key, versions, at))) return false;
       }
       return true;
@@ -155,7 +155,13 @@ export class History extends HistoryReader {
     const found = this.#tree.get(key);
     if (found === undefined) {
       const fields = [modRevision, endRevision, address];
-      this.#tree.set(key, { epoch: this.#epoch, fields, isShared: false, start: 0, end: FIELDS });
+      this.#tree.set(key, {
+        epoch: this.#epoch,
+        fields,
+        isShared: false,
+        start: 0,
+        end: FIELDS_PER_VERSION,
+      });
     } else {
       const versions = this.#writable(key, found);
       versions.end = versions.fields.push(modRevision, endRevision, address);
@@ -174,7 +180,8 @@ export class History extends HistoryReader {
   move({ key, modRevision }: StoredRecord, address: Address): void {
     const versions = this.#writable(key, this.#tree.get(key)!);
     if (versions.isShared) copyFields(versions);
-    versions.fields[firstAfter(versions, modRevision) - FIELDS + ADDRESS] = address;
+    versions.fields[indexOfFirstAfter(versions, modRevision) - FIELDS_PER_VERSION + ADDRESS] =
+      address;
   }
 
   /** Drops the oldest version of `key` if `endRevision` replaced or deleted it, and returns it. */
@@ -182,10 +189,10 @@ export class History extends HistoryReader {
     const found = this.#tree.get(key);
     if (found?.fields[found.start + END_REVISION] !== endRevision) return undefined;
     const { record } = this.read(key, found, found.start);
-    if (found.start + FIELDS === found.end) this.#tree.delete(key);
+    if (found.start + FIELDS_PER_VERSION === found.end) this.#tree.delete(key);
     else {
       const versions = this.#writable(key, found);
-      versions.start += FIELDS;
+      versions.start += FIELDS_PER_VERSION;
       if (2 * versions.start > versions.end) copyFields(versions);
     }
     this.#arena.free(record.address, record.sizeBytes);
@@ -222,13 +229,13 @@ function copyFields(versions: Versions): void {
 }
 
 /** Returns the position of the first version that was written after `revision`, or the end. */
-function firstAfter({ fields, start, end }: Versions, revision: number): number {
-  let low = start / FIELDS;
-  let high = end / FIELDS;
+function indexOfFirstAfter({ fields, start, end }: Versions, revision: number): number {
+  let low = start / FIELDS_PER_VERSION;
+  let high = end / FIELDS_PER_VERSION;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (fields[middle * FIELDS + MOD_REVISION]! <= revision) low = middle + 1;
+    if (fields[middle * FIELDS_PER_VERSION + MOD_REVISION]! <= revision) low = middle + 1;
     else high = middle;
   }
-  return low * FIELDS;
+  return low * FIELDS_PER_VERSION;
 }

@@ -156,12 +156,12 @@ export function readKeyAt(
 
 /** Returns a lease with its remaining time by the state's clock. */
 export function readLeaseTime(source: ReadSource, id: number): LeaseTime | null {
-  const term = readLeaseTerm(source, id);
+  const term = readLeaseTtl(source, id);
   return term && { id, ...term, keys: source.leases.keysOf(id) };
 }
 
 /** Returns a lease's time to live and remaining time, without its keys. Null if it does not exist. */
-export function readLeaseTerm(
+export function readLeaseTtl(
   { leases, clock }: ReadSource,
   id: number,
 ): Pick<LeaseTime, "ttlMs" | "leftMs"> | null {

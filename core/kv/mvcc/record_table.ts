@@ -5,7 +5,7 @@ import { invariant } from "../../assert.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 import type { Address, Arena, ArenaReader } from "../records/arena.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
-import { type NewRecord, store, StoredRecord } from "../records/stored_record.ts";
+import { type NewRecord, StoredRecord, storeRecord } from "../records/stored_record.ts";
 import { type Pair, Tree, type TreeReader, type TreeView, type Visit } from "../records/tree.ts";
 import {
   type Location,
@@ -147,7 +147,7 @@ export class RecordTable extends RecordReader {
 
   /** Writes a record. The previous one of its key remains in the arena. */
   write(record: NewRecord): void {
-    this.place(record.key, store(this.#arena, record));
+    this.place(record.key, storeRecord(this.#arena, record));
   }
 
   /** Sets the address of the record of `key`. */
@@ -208,8 +208,8 @@ export class RecordTable extends RecordReader {
     if (addresses.length >= PAGE_RECORDS_MIN) return;
     const before = this.#pages.lower(start)?.[1];
     if (before === undefined) return;
-    const room = PAGE_RECORDS_MAX - PAGE_RECORDS_MIN - before.addresses.length;
-    if (addresses.length > Math.max(0, room)) return;
+    const freeSlots = PAGE_RECORDS_MAX - PAGE_RECORDS_MIN - before.addresses.length;
+    if (addresses.length > Math.max(0, freeSlots)) return;
     this.#writable(before).addresses.push(...addresses);
     this.#pages.delete(start);
   }

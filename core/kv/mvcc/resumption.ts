@@ -69,18 +69,18 @@ export function* quietSpanOf(state: KvState, scope: WatchScope): Steps<QuietSpan
   if (state.resumeFloor > state.compactRevision) {
     return { after: state.compactRevision, events: null, next: state.compactRevision + 1 };
   }
-  const traces = new Traces(state, scope);
-  traces.readDeletions(state);
-  yield* traces.readOldVersions();
-  yield* traces.readRecords();
-  return yield* traces.finish();
+  const evidence = new ChangeEvidence(state, scope);
+  evidence.readDeletions(state);
+  yield* evidence.readOldVersions();
+  yield* evidence.readRecords();
+  return yield* evidence.finish();
 }
 
 /**
  * Collects the evidence of changes in a watch scope: compacted deletions, old versions and current
  * records. Each change that it finds narrows the span of revisions without events.
  */
-class Traces {
+class ChangeEvidence {
   readonly #scope: WatchScope;
   readonly #compactRevision: number;
   readonly #records: RecordReader;
@@ -122,7 +122,7 @@ class Traces {
         const { record, endRevision } = past;
         if (this.#recordAt(key, endRevision) === undefined) this.#addDeletion(key, endRevision);
         this.#addPut(record);
-        yield VERSION_WORK;
+        yield WORK_PER_OLD_VERSION;
       }
       key = history.ceilingKey(keyAfter(key));
     }
@@ -181,4 +181,4 @@ class Traces {
   }
 }
 
-const VERSION_WORK = 4;
+const WORK_PER_OLD_VERSION = 4;

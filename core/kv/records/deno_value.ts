@@ -33,10 +33,10 @@ export type Numeric =
  */
 export function wrapOpaque(data: Uint8Array, encoding: number): EncodedValue {
   if (encoding === ENCODING.bytes && !hasMarker(data)) return { encoding: "bytes", value: data };
-  const value = new Uint8Array(MARKER.length + 1 + data.length);
-  value.set(MARKER);
-  value[MARKER.length] = encoding;
-  value.set(data, MARKER.length + 1);
+  const value = new Uint8Array(OPAQUE_MARKER.length + 1 + data.length);
+  value.set(OPAQUE_MARKER);
+  value[OPAQUE_MARKER.length] = encoding;
+  value.set(data, OPAQUE_MARKER.length + 1);
   return { encoding: "bytes", value };
 }
 
@@ -47,9 +47,9 @@ export function wrapOpaque(data: Uint8Array, encoding: number): EncodedValue {
 export function unwrapOpaque(
   value: Uint8Array,
 ): { readonly data: Uint8Array; readonly encoding: number } {
-  const encoding = hasMarker(value) ? value[MARKER.length] : undefined;
+  const encoding = hasMarker(value) ? value[OPAQUE_MARKER.length] : undefined;
   return encoding === ENCODING.v8 || encoding === ENCODING.bytes
-    ? { data: value.subarray(MARKER.length + 1), encoding }
+    ? { data: value.subarray(OPAQUE_MARKER.length + 1), encoding }
     : { data: value, encoding: ENCODING.bytes };
 }
 
@@ -58,7 +58,7 @@ export function unwrapOpaque(
  * for any other JSON.
  */
 export function u64In(json: Uint8Array): bigint | null {
-  if (json.length > JSON_BYTES_MAX) return null;
+  if (json.length > NUMBER_JSON_BYTES_MAX) return null;
   const digits = /^\{"KvU64":"(0|[1-9]\d*)"\}$/.exec(toBinaryString(json))?.[1];
   return digits === undefined || BigInt(digits) >> 64n > 0n ? null : BigInt(digits);
 }
@@ -74,7 +74,7 @@ export function decodeNumeric({ encoding, value }: EncodedValue): Numeric | null
       throw error;
     }
   }
-  if (encoding !== "json" || value.length > JSON_BYTES_MAX) return null;
+  if (encoding !== "json" || value.length > NUMBER_JSON_BYTES_MAX) return null;
   const u64 = u64In(value);
   if (u64 !== null) return { type: "KvU64", value: u64 };
   const number = Number(toBinaryString(value));
@@ -163,10 +163,10 @@ export function writeV8BigInt(writer: ByteWriter, value: bigint, tag: number = B
 }
 
 function hasMarker(bytes: Uint8Array): boolean {
-  return MARKER.every((byte, at) => bytes[at] === byte);
+  return OPAQUE_MARKER.every((byte, at) => bytes[at] === byte);
 }
 
-const MARKER = [0xff, 0x44, 0x4b, 0x56];
+const OPAQUE_MARKER = [0xff, 0x44, 0x4b, 0x56];
 const INT32 = 0x49;
 const UINT32 = 0x55;
 const DOUBLE = 0x4e;
@@ -175,7 +175,7 @@ const BIGINT = 0x5a;
  * The longest JSON that is parsed as a number: that of the largest `KvU64`. The shortest text of
  * any double is shorter.
  */
-const JSON_BYTES_MAX = 32;
+const NUMBER_JSON_BYTES_MAX = 32;
 /**
  * Maximum size of a bigint in a `sum` mutation (8,192 bits). It bounds the work that every replica
  * does while it applies the log.

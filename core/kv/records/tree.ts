@@ -4,21 +4,21 @@
 import type { Key } from "./key.ts";
 import {
   type Branch,
-  branchOver,
-  canSpareOne,
-  childOf,
+  canLoseSlot,
+  childIndexOf,
   emptyLeaf,
-  hasRoom,
+  hasFreeSlot,
   insertAt,
-  isSmall,
+  isUnderfull,
   type Leaf,
   lowerBound,
   mergeOrRebalance,
+  newRootOver,
   type Node,
-  ownedBy,
-  type Owner,
+  type OwnerToken,
   removeAt,
   splitIfLarge,
+  writableNode,
 } from "./tree_node.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 
@@ -64,7 +64,7 @@ export class Tree<V> implements TreeView<V> {
    * The copy-on-write token. Only nodes that carry it may change in place, since views share all
    * others. Taking a view replaces it.
    */
-  #owner: Owner = {};
+  #owner: OwnerToken = {};
   #root: Node<V> = emptyLeaf<V>(this.#owner);
   #size = 0;
   #keyBytes = 0;
@@ -72,8 +72,8 @@ export class Tree<V> implements TreeView<V> {
    * The leaf that the last lookup ended in. It is cached because the next write often goes to the
    * same leaf.
    */
-  #foundIn: Leaf<V> | null = null;
-  #foundAt = 0;
+  #lastLeaf: Leaf<V> | null = null;
+  #lastIndex = 0;
 
   /** The number of keys. */
   get size(): number {
@@ -87,13 +87,13 @@ export class Tree<V> implements TreeView<V> {
 
   /** Returns the value of `key`, or undefined. */
   get(key: Key): V | undefined {
-    const found = this.#foundLeaf(key);
-    if (found !== null) return found.slots[this.#foundAt];
+    const found = this.#cachedLeafOf(key);
+    if (found !== null) return found.slots[this.#lastIndex];
     const leaf = leafFor(this.#root, key);
     const at = lowerBound(leaf.keys, key);
     if (leaf.keys[at] !== key) return undefined;
-    this.#foundIn = leaf;
-    this.#foundAt = at;
+    this.#lastLeaf = leaf;
+    this.#lastIndex = at;
     return leaf.slots[at];
   }
 
@@ -116,10 +116,10 @@ export class Tree<V> implements TreeView<V> {
   lower(key: Key | null): Pair<V> | undefined {
     if (key === null) return lowerFrom(this.#root, key);
     const leaf = leafFor(this.#root, key);
-    const at = placeBefore(leaf, key);
+    const at = indexBefore(leaf, key);
     if (at < 0) return lowerFrom(this.#root, key);
-    this.#foundIn = leaf;
-    this.#foundAt = at;
+    this.#lastLeaf = leaf;
+    this.#lastIndex = at;
     return pairAt(leaf, at);
   }
 
@@ -130,32 +130,32 @@ export class Tree<V> implements TreeView<V> {
 
   /** Sets the value of `key`. */
   set(key: Key, value: V): void {
-    const found = this.#foundLeaf(key);
+    const found = this.#cachedLeafOf(key);
     if (found !== null) {
-      found.slots[this.#foundAt] = value;
+      found.slots[this.#lastIndex] = value;
       return;
     }
-    if (this.#insertBehindFound(key, value)) return;
-    const root = ownedBy(this.#owner, this.#root);
+    if (this.#maybeInsertAfterLastLookup(key, value)) return;
+    const root = writableNode(this.#owner, this.#root);
     const right = this.#setUnder(root, key, value);
-    this.#root = right === null ? root : branchOver(this.#owner, root, right);
+    this.#root = right === null ? root : newRootOver(this.#owner, root, right);
   }
 
   /** Deletes `key`. Returns whether it existed. */
   delete(key: Key): boolean {
     const sizeBefore = this.#size;
-    const found = this.#foundLeaf(key);
+    const found = this.#cachedLeafOf(key);
     // The deletion may merge leaves, and a leaf that has left the tree must not stay cached.
-    this.#foundIn = null;
-    if (found !== null && canSpareOne(found)) {
-      removeAt(found, this.#foundAt);
-      this.#foundIn = found;
-      this.#foundAt = Math.max(0, this.#foundAt - 1);
+    this.#lastLeaf = null;
+    if (found !== null && canLoseSlot(found)) {
+      removeAt(found, this.#lastIndex);
+      this.#lastLeaf = found;
+      this.#lastIndex = Math.max(0, this.#lastIndex - 1);
       this.#size--;
       this.#keyBytes -= key.length;
       return true;
     }
-    const root = ownedBy(this.#owner, this.#root);
+    const root = writableNode(this.#owner, this.#root);
     this.#deleteUnder(root, key);
     this.#root = !root.isLeaf && root.slots.length === 1 ? root.slots[0]! : root;
     return this.#size < sizeBefore;
@@ -167,7 +167,7 @@ export class Tree<V> implements TreeView<V> {
    */
   deleteAll(keys: readonly Key[]): void {
     for (let at = keys.length - 1; at >= 0; at--) {
-      if (this.#foundIn?.keys[this.#foundAt] !== keys[at]) this.get(keys[at]!);
+      if (this.#lastLeaf?.keys[this.#lastIndex] !== keys[at]) this.get(keys[at]!);
       this.delete(keys[at]!);
     }
   }
@@ -193,10 +193,10 @@ export class Tree<V> implements TreeView<V> {
    * Fast path of `set`: inserts the pair right after the position of the last lookup, if it belongs
    * there and the leaf may change in place without a split. Returns whether it did.
    */
-  #insertBehindFound(key: Key, value: V): boolean {
-    const leaf = this.#foundIn;
-    const at = this.#foundAt + 1;
-    if (leaf === null || leaf.owner !== this.#owner || !hasRoom(leaf)) return false;
+  #maybeInsertAfterLastLookup(key: Key, value: V): boolean {
+    const leaf = this.#lastLeaf;
+    const at = this.#lastIndex + 1;
+    if (leaf === null || leaf.owner !== this.#owner || !hasFreeSlot(leaf)) return false;
     const isBehind = leaf.keys[at - 1]! < key && at < leaf.keys.length && key < leaf.keys[at]!;
     if (!isBehind) return false;
     insertAt(leaf, at, [key, value]);
@@ -208,11 +208,11 @@ export class Tree<V> implements TreeView<V> {
   /**
    * Returns the leaf of `key` if the last lookup found it and the leaf may change in place, else null.
    */
-  #foundLeaf(key: Key): Leaf<V> | null {
-    const leaf = this.#foundIn;
+  #cachedLeafOf(key: Key): Leaf<V> | null {
+    const leaf = this.#lastLeaf;
     // If a leaf may change in place, so may all branches above it: none of them needs a copy.
     const isOwn = leaf !== null && leaf.owner === this.#owner;
-    return isOwn && leaf.keys[this.#foundAt] === key ? leaf : null;
+    return isOwn && leaf.keys[this.#lastIndex] === key ? leaf : null;
   }
 
   /** Sets a value below `node`. Returns the new right neighbour if `node` was split, else null. */
@@ -228,8 +228,8 @@ export class Tree<V> implements TreeView<V> {
       this.#keyBytes += key.length;
       return splitIfLarge(node, at);
     }
-    const at = childOf(node.keys, key);
-    const right = this.#setUnder(this.#ownChild(node, at), key, value);
+    const at = childIndexOf(node.keys, key);
+    const right = this.#setUnder(this.#writableChild(node, at), key, value);
     if (right === null) return null;
     insertAt(node, at + 1, [right.keys[0]!, right]);
     return splitIfLarge(node, at + 1);
@@ -244,22 +244,22 @@ export class Tree<V> implements TreeView<V> {
       this.#keyBytes -= key.length;
       return;
     }
-    const at = childOf(node.keys, key);
-    const child = this.#ownChild(node, at);
+    const at = childIndexOf(node.keys, key);
+    const child = this.#writableChild(node, at);
     this.#deleteUnder(child, key);
-    if (isSmall(child) && node.slots.length > 1) this.#rebalance(node, Math.max(0, at - 1));
+    if (isUnderfull(child) && node.slots.length > 1) this.#rebalance(node, Math.max(0, at - 1));
   }
 
   /** Merges or rebalances the child at `at` and its right neighbour. */
   #rebalance(branch: Branch<V>, at: number): void {
-    const right = mergeOrRebalance(this.#ownChild(branch, at), branch.slots[at + 1]!);
+    const right = mergeOrRebalance(this.#writableChild(branch, at), branch.slots[at + 1]!);
     if (right === null) return removeAt(branch, at + 1);
     branch.keys[at + 1] = right.keys[0]!;
     branch.slots[at + 1] = right;
   }
 
-  #ownChild(branch: Branch<V>, at: number): Node<V> {
-    const child = ownedBy(this.#owner, branch.slots[at]!);
+  #writableChild(branch: Branch<V>, at: number): Node<V> {
+    const child = writableNode(this.#owner, branch.slots[at]!);
     branch.slots[at] = child;
     return child;
   }
@@ -274,7 +274,7 @@ function getFrom<V>(root: Node<V>, key: Key): V | undefined {
 /** Returns the leaf that contains `key`, if any does. */
 function leafFor<V>(root: Node<V>, key: Key): Leaf<V> {
   let node = root;
-  while (!node.isLeaf) node = node.slots[childOf(node.keys, key)]!;
+  while (!node.isLeaf) node = node.slots[childIndexOf(node.keys, key)]!;
   return node;
 }
 
@@ -286,7 +286,7 @@ function scanFrom<V>(node: Node<V>, start: Key, visit: Visit<V>): boolean {
     }
     return true;
   }
-  for (let i = childOf(node.keys, start); i < node.slots.length; i++) {
+  for (let i = childIndexOf(node.keys, start); i < node.slots.length; i++) {
     if (!scanFrom(node.slots[i]!, start, visit)) return false;
   }
   return true;
@@ -294,7 +294,7 @@ function scanFrom<V>(node: Node<V>, start: Key, visit: Visit<V>): boolean {
 
 function ceilingFrom<V>(node: Node<V>, key: Key): Pair<V> | undefined {
   if (node.isLeaf) return pairAt(node, lowerBound(node.keys, key));
-  const at = childOf(node.keys, key);
+  const at = childIndexOf(node.keys, key);
   // The child that would hold the key may end before it; the next one then begins after it.
   const found = ceilingFrom(node.slots[at]!, key);
   const next = node.slots[at + 1];
@@ -309,14 +309,14 @@ function floorFrom<V>(root: Node<V>, key: Key): V | undefined {
 }
 
 function lowerFrom<V>(node: Node<V>, key: Key | null): Pair<V> | undefined {
-  if (node.isLeaf) return pairAt(node, placeBefore(node, key));
-  const at = key === null ? node.slots.length - 1 : childOf(node.keys, key);
+  if (node.isLeaf) return pairAt(node, indexBefore(node, key));
+  const at = key === null ? node.slots.length - 1 : childIndexOf(node.keys, key);
   const found = lowerFrom(node.slots[at]!, key);
   const previous = node.slots[at - 1];
   return found ?? (previous === undefined ? undefined : lowerFrom(previous, null));
 }
 
-function placeBefore(node: Node<unknown>, key: Key | null): number {
+function indexBefore(node: Node<unknown>, key: Key | null): number {
   return (key === null ? node.keys.length : lowerBound(node.keys, key)) - 1;
 }
 
@@ -327,10 +327,10 @@ function pairAt<V>({ keys, slots }: Leaf<V>, at: number): Pair<V> | undefined {
 function countFrom(node: Node<unknown>, start: Key | null, end: Key | null): number {
   if (node.isLeaf) {
     const from = start === null ? 0 : lowerBound(node.keys, start);
-    return Math.max(0, placeBefore(node, end) + 1 - from);
+    return Math.max(0, indexBefore(node, end) + 1 - from);
   }
-  const first = start === null ? 0 : childOf(node.keys, start);
-  const last = end === null ? node.slots.length - 1 : childOf(node.keys, end);
+  const first = start === null ? 0 : childIndexOf(node.keys, start);
+  const last = end === null ? node.slots.length - 1 : childIndexOf(node.keys, end);
   let count = 0;
   for (let at = first; at <= last; at++) {
     // Whatever lies between the first and the last child lies within the bounds.

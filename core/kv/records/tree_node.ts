@@ -6,11 +6,11 @@ import type { Key } from "./key.ts";
  * A copy-on-write token, compared by identity. A tree may change a node in place only if the node
  * carries the tree's current token.
  */
-export type Owner = Readonly<Record<never, never>>;
+export type OwnerToken = Readonly<Record<never, never>>;
 
 /** The fields of any tree node: sorted keys, and for each a slot with its value or child node. */
 interface Page<Slot> {
-  readonly owner: Owner;
+  readonly owner: OwnerToken;
   readonly keys: Key[];
   readonly slots: Slot[];
 }
@@ -38,21 +38,21 @@ const SLOTS_MAX = 64;
 const SLOTS_MIN = 16;
 
 /** Neighbours are merged if the result has at most this many slots, else rebalanced. */
-const SLOTS_JOINED_MAX = 48;
+const SLOTS_MERGED_MAX = 48;
 
 /** Creates an empty leaf. */
-export function emptyLeaf<V>(owner: Owner): Leaf<V> {
+export function emptyLeaf<V>(owner: OwnerToken): Leaf<V> {
   return { isLeaf: true, owner, keys: [], slots: [] };
 }
 
 /** Creates a new root above two nodes. */
-export function branchOver<V>(owner: Owner, left: Node<V>, right: Node<V>): Branch<V> {
+export function newRootOver<V>(owner: OwnerToken, left: Node<V>, right: Node<V>): Branch<V> {
   return { isLeaf: false, owner, keys: [left.keys[0]!, right.keys[0]!], slots: [left, right] };
 }
 
 /** Copy on write: returns the node itself if it belongs to `owner`, and otherwise a copy that does. */
-export function ownedBy<V>(owner: Owner, node: Node<V>): Node<V> {
-  return node.owner === owner ? node : part(owner, node, 0);
+export function writableNode<V>(owner: OwnerToken, node: Node<V>): Node<V> {
+  return node.owner === owner ? node : copyNodeFrom(owner, node, 0);
 }
 
 /** Returns the position of the first key that is not before `key`. */
@@ -68,7 +68,7 @@ export function lowerBound(keys: readonly Key[], key: Key): number {
 }
 
 /** Returns the position of the child that may contain `key`. */
-export function childOf(keys: readonly Key[], key: Key): number {
+export function childIndexOf(keys: readonly Key[], key: Key): number {
   let low = 1;
   let high = keys.length;
   while (low < high) {
@@ -119,24 +119,24 @@ export function splitIfLarge<V>(node: Node<V>, grownAt: number): Node<V> | null 
   const size = node.keys.length;
   if (size <= SLOTS_MAX) return null;
   const cut = grownAt === size - 1 ? size - 2 : size >>> 1;
-  const right = part(node.owner, node, cut);
+  const right = copyNodeFrom(node.owner, node, cut);
   node.keys.length = cut;
   node.slots.length = cut;
   return right;
 }
 
 /** Whether a node can take one more slot without a split. */
-export function hasRoom(node: Node<unknown>): boolean {
+export function hasFreeSlot(node: Node<unknown>): boolean {
   return node.keys.length < SLOTS_MAX;
 }
 
 /** Whether a node can lose one slot without becoming so small that it must be merged or rebalanced. */
-export function canSpareOne(node: Node<unknown>): boolean {
+export function canLoseSlot(node: Node<unknown>): boolean {
   return node.keys.length > SLOTS_MIN;
 }
 
 /** Whether a node is too small after a deletion. */
-export function isSmall(node: Node<unknown>): boolean {
+export function isUnderfull(node: Node<unknown>): boolean {
   return node.keys.length < SLOTS_MIN;
 }
 
@@ -150,15 +150,15 @@ export function mergeOrRebalance<V>(left: Node<V>, right: Node<V>): Node<V> | nu
   if (left.isLeaf && right.isLeaf) appendAll(left, right);
   else if (!left.isLeaf && !right.isLeaf) appendAll(left, right);
   const size = left.keys.length;
-  if (size <= SLOTS_JOINED_MAX) return null;
-  const shared = part(left.owner, left, size >>> 1);
+  if (size <= SLOTS_MERGED_MAX) return null;
+  const shared = copyNodeFrom(left.owner, left, size >>> 1);
   left.keys.length = size >>> 1;
   left.slots.length = size >>> 1;
   return shared;
 }
 
 /** Creates a node with the pairs of `node` from `from` on. */
-function part<V>(owner: Owner, node: Node<V>, from: number): Node<V> {
+function copyNodeFrom<V>(owner: OwnerToken, node: Node<V>, from: number): Node<V> {
   const keys = node.keys.slice(from);
   return node.isLeaf
     ? { isLeaf: true, owner, keys, slots: node.slots.slice(from) }

@@ -8,7 +8,7 @@ import { RollingHash } from "../records/rolling_hash.ts";
 import { readRequestKey } from "../commands/request_key.ts";
 import { resultsSizeBytes } from "../commands/operation_result.ts";
 import { type CacheableResult, isCacheable, readResult, writeResult } from "../commands/result.ts";
-import { FIELD_BYTES_MAX } from "../auth/caller.ts";
+import { CALLER_FIELD_BYTES_MAX } from "../auth/caller.ts";
 
 /** A request and its cached result. Immutable. */
 export interface CachedReply {
@@ -101,7 +101,7 @@ export function encodeReply({ digest, owner, result }: CachedReply): EncodedRepl
   scratch.clear();
   digest.writeTo(scratch);
   if (owner !== undefined) {
-    scratch.u8(OWNER);
+    scratch.u8(OWNER_MARKER);
     scratch.byteString(owner);
   }
   writeResult(scratch, result);
@@ -122,7 +122,7 @@ export function writeCachedReply(writer: ByteWriter, encoded: EncodedReply): voi
  */
 export function readCachedReply(reader: ByteReader): CachedReply {
   const digest = RollingHash.readFrom(reader);
-  const owner = reader.skip(OWNER) ? reader.byteString(FIELD_BYTES_MAX) : undefined;
+  const owner = reader.skip(OWNER_MARKER) ? reader.byteString(CALLER_FIELD_BYTES_MAX) : undefined;
   const result = readResult(reader);
   if (!isCacheable(result)) return reader.fail("Cached result is not of a cacheable kind");
   if (result.replayed !== undefined) return reader.fail("Cached result is marked as replayed");
@@ -133,7 +133,7 @@ export function readCachedReply(reader: ByteReader): CachedReply {
  * A marker byte that says that the caller's credential follows in an encoded reply. No encoded
  * result begins with this byte.
  */
-const OWNER = 0xff;
+const OWNER_MARKER = 0xff;
 
 const STRING_BYTES_MAX = 256;
 const scratch = new ByteWriter(STRING_BYTES_MAX);

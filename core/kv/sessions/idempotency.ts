@@ -31,9 +31,9 @@ import type { ReplyBudget } from "./reply_budget.ts";
  * Maximum number of expired idempotency keys that are dropped while one log entry is applied. That
  * takes a fraction of a millisecond.
  */
-const AGED_MAX = 256;
+const EXPIRED_KEYS_PER_ENTRY_MAX = 256;
 
-interface CachedWrite {
+interface IdempotencyEntry {
   readonly key: string;
   readonly encoded: EncodedReply;
   /** The size of the key, and of the keys and values in the reply. */
@@ -46,12 +46,12 @@ interface CachedWrite {
 
 /** The cached replies to requests with an idempotency key. */
 export class IdempotencyTable {
-  readonly #byKey = new Map<string, CachedWrite>();
+  readonly #byKey = new Map<string, IdempotencyEntry>();
   /**
    * The entries from index `#first` on, oldest first; dropped ones leave gaps. `#byKey` has the
    * same order, but finding the first entry of a `Map` has to skip all deleted ones.
    */
-  #queue: (CachedWrite | undefined)[] = [];
+  #queue: (IdempotencyEntry | undefined)[] = [];
   #first = 0;
   #contentBytes = 0;
   #memoryBytes = 0;
@@ -72,14 +72,14 @@ export class IdempotencyTable {
    */
   has(key: string, clockMs: number): boolean {
     const kept = this.#byKey.get(key);
-    return kept !== undefined && !isAged(kept, clockMs);
+    return kept !== undefined && !isExpired(kept, clockMs);
   }
 
   /** Looks up the request with the key `key`. */
   lookup(key: string, request: IncomingRequest): ReplyLookup {
     const { clockMs } = request;
     const kept = this.#byKey.get(key);
-    if (kept === undefined || isAged(kept, clockMs)) return { kind: "fresh" };
+    if (kept === undefined || isExpired(kept, clockMs)) return { kind: "fresh" };
     return lookupReply(kept.encoded, request);
   }
 
@@ -97,7 +97,11 @@ export class IdempotencyTable {
     this.#forget(this.#byKey.get(key));
     this.#add(key, reply, clockMs);
     this.trim(budget);
-    for (let left = AGED_MAX; left > 0 && isAged(this.#oldest, clockMs); left--) {
+    for (
+      let left = EXPIRED_KEYS_PER_ENTRY_MAX;
+      left > 0 && isExpired(this.#oldest, clockMs);
+      left--
+    ) {
       this.#forget(this.#oldest);
     }
   }
@@ -108,8 +112,8 @@ export class IdempotencyTable {
   }
 
   /** Returns a copy of the present table, in linear time. */
-  capture(): CapturedKeys {
-    return new CapturedKeys(this.#queue.filter((kept) => kept !== undefined));
+  capture(): CapturedIdempotencyKeys {
+    return new CapturedIdempotencyKeys(this.#queue.filter((kept) => kept !== undefined));
   }
 
   /**
@@ -121,7 +125,7 @@ export class IdempotencyTable {
   }
 
   /** The oldest entry of a table that is not empty. */
-  get #oldest(): CachedWrite {
+  get #oldest(): IdempotencyEntry {
     while (this.#queue[this.#first] === undefined) this.#first++;
     return this.#queue[this.#first]!;
   }
@@ -155,7 +159,7 @@ export class IdempotencyTable {
     this.#memoryBytes += sizeBytesOf(kept);
   }
 
-  #forget(kept: CachedWrite | undefined): void {
+  #forget(kept: IdempotencyEntry | undefined): void {
     if (kept === undefined) return;
     this.#byKey.delete(kept.key);
     this.#queue[kept.place] = undefined;
@@ -165,10 +169,10 @@ export class IdempotencyTable {
 }
 
 /** A copy of the idempotency table at one point in time, from which a snapshot is written. */
-export class CapturedKeys {
-  readonly #kept: readonly CachedWrite[];
+export class CapturedIdempotencyKeys {
+  readonly #kept: readonly IdempotencyEntry[];
 
-  constructor(kept: readonly CachedWrite[]) {
+  constructor(kept: readonly IdempotencyEntry[]) {
     this.#kept = kept;
   }
 
@@ -185,10 +189,10 @@ export class CapturedKeys {
   }
 }
 
-function sizeBytesOf(kept: CachedWrite): number {
+function sizeBytesOf(kept: IdempotencyEntry): number {
   return kept.key.length + OVERHEAD_BYTES.idempotencyKey + memoryBytesOf(kept.encoded);
 }
 
-function isAged({ atMs }: CachedWrite, clockMs: number): boolean {
+function isExpired({ atMs }: IdempotencyEntry, clockMs: number): boolean {
   return clockMs - atMs > LIMITS.idempotencyAgeMsMax;
 }

@@ -104,7 +104,7 @@ export class SessionTable {
     const { clockMs } = request;
     const known = this.#sessions.get(ref.session);
     if (known === undefined || isIdle(known, clockMs)) return EXPIRED;
-    const session = this.#use(known, clockMs);
+    const session = this.#markUsed(known, clockMs);
     if (ref.sequence <= session.highestSequence - LIMITS.sessionAnswersMax) return EXPIRED;
     const kept = replyOf(session, ref.sequence);
     if (kept === undefined) return FRESH;
@@ -124,9 +124,9 @@ export class SessionTable {
   ): void {
     const session = this.#sessions.get(id)!;
     const { contentBytes, memoryBytes } = session;
-    place(session, sessionReplyOf(sequence, reply));
-    advance(session, sequence);
-    if (budget !== null) shrink(session, budget.sessionBytes, sequence);
+    storeReply(session, sessionReplyOf(sequence, reply));
+    advanceSequence(session, sequence);
+    if (budget !== null) dropRepliesOverBudget(session, budget.sessionBytes, sequence);
     this.#contentBytes += session.contentBytes - contentBytes;
     this.#memoryBytes += session.memoryBytes - memoryBytes;
     if (budget === null) this.#trimContent(session);
@@ -168,7 +168,7 @@ export class SessionTable {
     const kept = reply === null
       ? { sequence, encoded: null, contentBytes: 0 }
       : sessionReplyOf(sequence, reply);
-    place(this.#sessions.get(id)!, kept);
+    storeReply(this.#sessions.get(id)!, kept);
     this.#contentBytes += kept.contentBytes;
     this.#memoryBytes += sizeBytesOf(kept);
   }
@@ -185,7 +185,7 @@ export class SessionTable {
     this.#memoryBytes -= session.memoryBytes;
   }
 
-  #use(known: Session, clockMs: number): Session {
+  #markUsed(known: Session, clockMs: number): Session {
     const session = known.owner === this.#owner
       ? known
       : { ...known, owner: this.#owner, replies: known.replies.slice() };
@@ -237,18 +237,18 @@ export function readSessionHead(reader: ByteReader): SessionHead {
  * In a snapshot, the first byte of a session's reply slot if the request was executed but its reply
  * was dropped. Other slots begin with 0 or 1. Used from version 3 on.
  */
-const DROPPED = 2;
+const DROPPED_REPLY_TAG = 2;
 
 function writeReply(writer: ByteWriter, reply: SessionReply | undefined): void {
   if (reply === undefined) return writer.flag(false);
-  if (reply.encoded === null) return writer.u8(DROPPED);
+  if (reply.encoded === null) return writer.u8(DROPPED_REPLY_TAG);
   writer.flag(true);
   writeCachedReply(writer, reply.encoded);
 }
 
 /** Reads a reply. Returns null if it was dropped, and undefined if its request was not executed. */
 export function readSessionReply(reader: ByteReader): CachedReply | null | undefined {
-  if (reader.skip(DROPPED)) return null;
+  if (reader.skip(DROPPED_REPLY_TAG)) return null;
   return reader.flag() ? readCachedReply(reader) : undefined;
 }
 
@@ -274,7 +274,7 @@ function replyOf({ replies }: Session, sequence: number): SessionReply | undefin
   return kept?.sequence === sequence ? kept : undefined;
 }
 
-function place(session: Session, reply: SessionReply): void {
+function storeReply(session: Session, reply: SessionReply): void {
   const at = reply.sequence % LIMITS.sessionAnswersMax;
   const before = session.replies[at];
   session.replies[at] = reply;
@@ -282,26 +282,28 @@ function place(session: Session, reply: SessionReply): void {
   session.memoryBytes += sizeBytesOf(reply) - sizeBytesOf(before);
 }
 
-function drop(session: Session, sequence: number): void {
+function dropReply(session: Session, sequence: number): void {
   const kept = replyOf(session, sequence);
-  if (kept !== undefined) place(session, { ...kept, encoded: null });
+  if (kept !== undefined) storeReply(session, { ...kept, encoded: null });
 }
 
 /**
  * Raises the session's highest sequence number, and drops the replies that thereby expire, since a
  * snapshot would not contain them either.
  */
-function advance(session: Session, sequence: number): void {
+function advanceSequence(session: Session, sequence: number): void {
   const last = Math.min(session.highestSequence, sequence - LIMITS.sessionAnswersMax);
-  for (let expired = firstSequenceOf(session); expired <= last; expired++) drop(session, expired);
+  for (let expired = firstSequenceOf(session); expired <= last; expired++) {
+    dropReply(session, expired);
+  }
   session.highestSequence = Math.max(session.highestSequence, sequence);
 }
 
 /** Drops the oldest replies, except that of `newest`, until a session has at most `bytesMax`. */
-function shrink(session: Session, bytesMax: number, newest: number): void {
+function dropRepliesOverBudget(session: Session, bytesMax: number, newest: number): void {
   for (let sequence = firstSequenceOf(session); sequence <= session.highestSequence; sequence++) {
     if (session.memoryBytes <= bytesMax) return;
-    if (sequence !== newest) drop(session, sequence);
+    if (sequence !== newest) dropReply(session, sequence);
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { invariant } from "../../assert.ts";
 import { LIMITS } from "../../limits.ts";
-import { FIELD_BYTES_MAX } from "../auth/caller.ts";
+import { CALLER_FIELD_BYTES_MAX } from "../auth/caller.ts";
 import { ETCD_LIMITS } from "../etcd/limits.ts";
 import { STORED_KEY_BYTES_MAX } from "../records/record.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
@@ -17,15 +17,15 @@ export const FRAME_BYTES = 65_536;
 export const FRAME_LENGTH_BYTES = 4;
 
 /** Upper bound of the metadata (tags, numbers and lengths) in one encoded record, result or reply. */
-const NUMBERS_BYTES_MAX = 64;
+const METADATA_BYTES_MAX = 64;
 
 /**
  * Maximum size of an encoded cached reply, including its caller's credential and its idempotency
  * key.
  */
-export const REPLY_BYTES_MAX: number = LIMITS.commitAnswerBytesMax + FIELD_BYTES_MAX +
+export const REPLY_BYTES_MAX: number = LIMITS.commitAnswerBytesMax + CALLER_FIELD_BYTES_MAX +
   LIMITS.idempotencyKeyBytesMax +
-  (LIMITS.commitAnswerRecordsMax + LIMITS.commitOperationsMax + 1) * NUMBERS_BYTES_MAX;
+  (LIMITS.commitAnswerRecordsMax + LIMITS.commitOperationsMax + 1) * METADATA_BYTES_MAX;
 
 /**
  * Maximum size of one item in a snapshot. A role, a token and the quotas are each at most as large
@@ -33,7 +33,7 @@ export const REPLY_BYTES_MAX: number = LIMITS.commitAnswerBytesMax + FIELD_BYTES
  */
 const ITEM_BYTES_MAX = Math.max(
   REPLY_BYTES_MAX,
-  STORED_KEY_BYTES_MAX + ETCD_LIMITS.valueBytesMax + NUMBERS_BYTES_MAX,
+  STORED_KEY_BYTES_MAX + ETCD_LIMITS.valueBytesMax + METADATA_BYTES_MAX,
   LIMITS.commandBytesMax,
 );
 

@@ -33,8 +33,8 @@ export class SectionReader {
    * to come.
    */
   #replies = { session: 0, sequence: 1, highestSequence: 0 };
-  #keyLast = KEY_FIRST;
-  #pastLast = { key: KEY_FIRST, endRevision: 0 };
+  #lastKey = KEY_FIRST;
+  #lastOldVersion = { key: KEY_FIRST, endRevision: 0 };
   #deletedEnd: Key | null = KEY_FIRST;
 
   /**
@@ -84,7 +84,7 @@ export class SectionReader {
       case "records":
         return this.#readRecord(reader, content);
       case "past":
-        return this.#readPast(reader, content);
+        return this.#readOldVersion(reader, content);
       case "auth":
         return this.#readAuth(reader);
       case "authors": {
@@ -156,21 +156,21 @@ export class SectionReader {
   #readRecord(reader: ByteReader, content: Uint8Array): void {
     const from = reader.offsetBytes;
     const record = readRecord(reader);
-    if (record.key <= this.#keyLast) reader.fail("Records are not in order of their keys");
+    if (record.key <= this.#lastKey) reader.fail("Records are not in order of their keys");
     if (record.modRevision > this.#head.revision) reader.fail("Record is newer than its snapshot");
     if (record.lease !== undefined && !this.#hasLease(record.lease)) {
       reader.fail("Record is attached to a lease that the snapshot lacks");
     }
-    this.#keyLast = record.key;
+    this.#lastKey = record.key;
     this.#builder?.addRecord(record, content.subarray(from, reader.offsetBytes));
   }
 
-  #readPast(reader: ByteReader, content: Uint8Array): void {
+  #readOldVersion(reader: ByteReader, content: Uint8Array): void {
     const from = reader.offsetBytes;
     const { key, modRevision } = readRecord(reader);
     const to = reader.offsetBytes;
     const endRevision = reader.varint();
-    const last = this.#pastLast;
+    const last = this.#lastOldVersion;
     const isInOrder = last.key < key || (last.key === key && last.endRevision <= modRevision);
     if (endRevision <= modRevision) {
       reader.fail("Old version was replaced or deleted before it was written");
@@ -182,8 +182,8 @@ export class SectionReader {
     if (isSwept(this.#head, { key, revision: endRevision })) {
       reader.fail("Old version is one that compaction has already freed");
     }
-    this.#pastLast = { key, endRevision };
-    this.#builder?.addPast(this.#pastLast, content.subarray(from, to));
+    this.#lastOldVersion = { key, endRevision };
+    this.#builder?.addOldVersion(this.#lastOldVersion, content.subarray(from, to));
   }
 
   #readDeletedRange(reader: ByteReader): void {

@@ -24,7 +24,7 @@ export class StateBuilder {
   readonly #state = emptyState();
   readonly #marks: TimeMark[] = [];
   readonly #timesMs: number[] = [];
-  #pastLast: PastRecord | null = null;
+  #lastOldVersion: PastRecord | null = null;
 
   setHead(head: SnapshotHead): void {
     Object.assign(this.#state, head);
@@ -57,12 +57,12 @@ export class StateBuilder {
     this.#noteChange(key, modRevision);
   }
 
-  addPast({ key, endRevision }: { key: Key; endRevision: number }, bytes: Uint8Array): void {
+  addOldVersion({ key, endRevision }: { key: Key; endRevision: number }, bytes: Uint8Array): void {
     const { arena, history } = this.#state;
     const address = arena.add(bytes);
     const past = { record: new StoredRecord(arena.blockOf(address), address, key), endRevision };
     this.#noteDeletion(past);
-    this.#pastLast = past;
+    this.#lastOldVersion = past;
     history.add(past);
     this.#noteChange(key, past.record.modRevision);
   }
@@ -100,8 +100,8 @@ export class StateBuilder {
    * version replacing it. `next` is the following old version in the snapshot.
    */
   #noteDeletion(next: PastRecord | null): void {
-    if (this.#pastLast === null) return;
-    const { record: { key }, endRevision } = this.#pastLast;
+    if (this.#lastOldVersion === null) return;
+    const { record: { key }, endRevision } = this.#lastOldVersion;
     const after = next?.record.key === key ? next.record : this.#state.records.get(key);
     if (after?.modRevision !== endRevision) this.#noteChange(key, endRevision);
   }
