@@ -43,7 +43,8 @@ export class LostLogError extends CorruptLogError {
   /** Builds the message. */
   constructor(damage: CorruptLocation) {
     super(damage);
-    this.message += "; the node may have forgotten what it promised and must be replaced";
+    this.message +=
+      "; the node may have lost its vote or acknowledged entries, and must be replaced";
   }
 }
 

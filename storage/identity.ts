@@ -31,7 +31,7 @@ function checkId(what: string, id: string): void {
   const sizeBytes = new TextEncoder().encode(id).length;
   if (sizeBytes === 0 || sizeBytes > ID_BYTES_MAX) {
     throw new RangeError(
-      `Cannot use a ${what} id of ${sizeBytes} bytes: It takes 1 to ${ID_BYTES_MAX}`,
+      `Cannot use a ${what} id of ${sizeBytes} bytes: It must have 1 to ${ID_BYTES_MAX} bytes`,
     );
   }
 }

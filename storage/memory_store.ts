@@ -86,7 +86,7 @@ export class MemoryStore implements Storage {
 
   /** State that was found when the store was opened. It is dropped at the first write. */
   get recovered(): DurableState {
-    invariant(this.#recovered !== null, "what was recovered is read before the first write");
+    invariant(this.#recovered !== null, "the recovered state is read only before the first write");
     return this.#recovered;
   }
 

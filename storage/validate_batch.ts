@@ -39,7 +39,7 @@ export function validateBatch(
   if (hardState !== null) checkHardState(hardState, stored.hardState);
   for (const { index, term } of repairs) {
     const isStored = index > stored.base.index && stored.termAt(index) === term;
-    invariant(isStored, "what is repaired is stored", () => ({ index, term }));
+    invariant(isStored, "a repair matches a stored entry", () => ({ index, term }));
   }
   const first = entries[0];
   if (first === undefined) return;
@@ -52,7 +52,7 @@ export function validateBatch(
     invariant(entry.index === index, "entries of a batch are contiguous", () => entry.index);
     invariant(entry.term >= term, "terms never go back along the log", () => [entry.term, term]);
     invariant(entry.term > 0, "every entry has a term", () => entry.index);
-    invariant(entry.kind !== "noop" || entry.payload.length === 0, "a no-op carries nothing");
+    invariant(entry.kind !== "noop" || entry.payload.length === 0, "a no-op has no payload");
     index = indexAfter(index);
     term = entry.term;
   }
@@ -61,7 +61,7 @@ export function validateBatch(
 function checkHardState(hardState: HardState, stored: HardState): void {
   const { term, votedFor } = stored;
   invariant(hardState.term >= term, "the term never goes back", () => [stored, hardState]);
-  invariant(hardState.term > 0 || hardState.votedFor === null, "nobody votes before any term");
+  invariant(hardState.term > 0 || hardState.votedFor === null, "there is no vote in term 0");
   if (hardState.term > term || votedFor === null) return;
   invariant(
     hardState.votedFor === votedFor,

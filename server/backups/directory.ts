@@ -209,7 +209,11 @@ export class BackupDirectory {
   ): Promise<string> {
     const { directory, machine, host: { disk, clock } } = this.#options;
     const path = scheduledPath(directory, header, { storeId });
-    if (this.#marked.has(path)) throw new Error("Skipped: A backup of a lost history has its name");
+    if (this.#marked.has(path)) {
+      throw new Error(
+        "Skipped: The backup would overwrite one from before the store was rolled back",
+      );
+    }
     await writeBackup(this.#paced(encodeBackup(header, slices)), {
       disk,
       path,

@@ -287,7 +287,7 @@ function causeOf(error: unknown): string {
   return error.message.split(/: \w+ '/)[0]!;
 }
 
-const NO_ROOM = "Skipped: A backup would fill the disk, or take the room that the log needs";
+const NO_ROOM = "Skipped: A backup would fill the disk, or take the space that the log needs";
 
 /** The number of members whose slots fit into an interval. */
 const SLOTS = 10;

@@ -37,12 +37,15 @@ const RUNTIME_OPERATIONS_MAX = 128;
 
 invariant(
   POLL_COST / ADMISSION_COST_MIN < RUNTIME_OPERATIONS_MAX,
-  "a poll leaves no backlog of reads",
+  "the reads admitted after one poll fit in the next poll",
 );
-invariant(SLICE_COST / READ_COST <= RUNTIME_OPERATIONS_MAX, "a slice leaves no backlog of reads");
+invariant(
+  SLICE_COST / READ_COST <= RUNTIME_OPERATIONS_MAX,
+  "the reads admitted in one slice fit in one poll",
+);
 invariant(
   READ_COST + BACKLOG_SHARE * REQUEST_COST < REQUEST_COST / 2,
-  "a connection whose watch waits can bring a renewal before the watches of a crowd begin",
+  "a socket read, which may bring a lease renewal, is admitted before the waiting requests of others",
 );
 invariant(HANDSHAKE_COST <= SLICE_COST, "a handshake fits in a slice");
 
@@ -89,8 +92,11 @@ export const LARGE_CALLS_BYTES_MAX = WAITING_BYTES_MAX / 8;
 /** The bodies that an HTTP/2 connection lets in: two of the largest, in the gateway's base64. */
 export const ADMITTED_BYTES_MAX = 4 * LIMITS.requestBytesMax;
 
-invariant(LIMITS.requestBytesMax <= LARGE_CALLS_BYTES_MAX, "the largest call is admitted");
+invariant(
+  LIMITS.requestBytesMax <= LARGE_CALLS_BYTES_MAX,
+  "the largest request fits in the limit for large gRPC calls",
+);
 invariant(
   LARGE_CALLS_BYTES_MAX <= WAITING_SHARE_MAX * BUDGET_BYTES_MIN,
-  "the smallest queue refuses no large call, since etcd's clients retry no write",
+  "the smallest write queue holds all large gRPC calls, since etcd's clients do not retry writes",
 );

@@ -26,7 +26,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "repaired":
       return "the damaged data is repaired";
     case "short_of_room":
-      return "disk full: accepts only writes that free space";
+      return "disk full: this node accepts only writes that free space";
     case "memory_ok":
     case "memory_high":
     case "memory_full":
@@ -151,9 +151,10 @@ function describeCluster(
     case "clock_skew":
       return describeSkew(report);
     case "clocks_agree":
-      return `the clock of ${report.peer} agrees again`;
+      return `the clock of ${report.peer} agrees with that of this node again`;
     case "contents_differ":
-      return `the contents differ: ${report.sides.map((ids) => ids.join(", ")).join(" against ")}`;
+      return "the contents differ between members: " +
+        report.sides.map((ids) => ids.join(", ")).join(" against ");
     case "contents_agree":
       return "the contents of the members agree again";
     case "cluster_version":
@@ -197,9 +198,9 @@ function describeDamage(
   { isStateLost, lostEntries }: Extract<NodeReport, { event: "damaged" }>,
 ): string {
   return isStateLost
-    ? "damaged snapshot: votes, and waits for a snapshot from the leader"
-    : `${counted(lostEntries, "damaged log entry", "damaged log entries")}: votes, ` +
-      "but cannot lead until other nodes have sent them";
+    ? "damaged snapshot: this node can still vote, and is waiting for the leader's snapshot"
+    : `${counted(lostEntries, "damaged log entry", "damaged log entries")}: ` +
+      "this node can still vote, but cannot lead until other nodes have sent intact copies";
 }
 
 function describeFields({ event, ...fields }: NodeReport): string {

@@ -363,7 +363,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   /** Returns the bytes if the state comes back equal from them. */
   #requireEqual(bytes: Uint8Array, hint: string): Uint8Array {
     if (areStatesEqual(this.#state, this.#ownState(bytes))) return bytes;
-    throw new TypeError(`It would not come back equal: ${hint}`);
+    throw new TypeError(`The restored state would differ from the saved one: ${hint}`);
   }
 
   #restore({ state, isDefault }: MachineSnapshot): State {
@@ -413,14 +413,16 @@ function refusePrivateFields(_name: string, part: unknown): unknown {
 
 /** Says why a state cannot be saved, and what helps. */
 function explain(error: unknown): string {
-  if (!(error instanceof UnsavableValueError)) return `The state does not convert: ${error}`;
-  return `${error.message}, which would not come back equal: Keep plain data in the state, or ` +
+  if (!(error instanceof UnsavableValueError)) {
+    return `The state cannot be converted to a snapshot and back: ${error}`;
+  }
+  return `${error.message}, which a snapshot would not restore exactly: Keep plain data in the state, or ` +
     "define snapshot and restore";
 }
 
 /** Says why a state cannot be saved while members may run an older release. */
 function explainLimit({ message }: UnsavableValueError, { isJsonOnly }: ReaderLimits): string {
-  const form = isJsonOnly ? "JSON" : "no deeper";
+  const form = isJsonOnly ? "JSON" : "limited in depth";
   const version = isJsonOnly ? VERSIONED : VERSIONED + 1;
   return `${message}, and snapshots are ${form} until every member has connected with a release ` +
     `of RaftKV that agrees to cluster version ${version}`;

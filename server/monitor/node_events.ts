@@ -164,10 +164,14 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
   ["400", "it may require TLS: give this node a certificate, and use https URLs"],
   [
     "401",
-    "it needs a valid certificate of this node that names a host and is signed by its --tls-ca",
+    "the peer requires this node to have a valid certificate that names a host and is signed by the " +
+    "peer's --tls-ca",
   ],
   ["bad_proof", "the secrets differ: give all members the same one"],
-  ["not_a_member", "it was removed, or its log is still behind"],
+  [
+    "not_a_member",
+    "the connecting node was removed, or the other node has not yet learned that it was added",
+  ],
   [
     "other_incarnation",
     "a member's data directory is not the one that the cluster knows: start it on that one, or " +
@@ -175,15 +179,19 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
     "raftkv recover --force-new-cluster on one, chosen as in docs/operations.md#a-lost-majority",
   ],
   ["protocol_unsupported", "the releases are too far apart: upgrade the older one"],
-  ["wrong_direction", "a leader dials a new member itself; else two nodes have this id"],
+  [
+    "wrong_direction",
+    "normal for a new member, to which the leader connects itself; otherwise two nodes have this id",
+  ],
   [
     "wrong_cluster",
     "the two belong to different clusters: usually one has started empty without --join, and has " +
-    "founded its own; else compare --cluster and --data of both",
+    "bootstrapped its own; otherwise compare --cluster and --data of both",
   ],
   [
     "wrong_node",
-    "another member has its URL: normal while that one replaces it, else start it with --advertise",
+    "a different member responds at the URL: normal during a replacement; otherwise correct " +
+    "the URL with --advertise",
   ],
 ]);
 

@@ -72,7 +72,7 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
       deadlineMs,
     }));
     if (reply.kind === "membership_refused") throw membershipFailureOf(reply.reason);
-    invariant(reply.kind === "membership_changed", "a change ends in a configuration");
+    invariant(reply.kind === "membership_changed", "a membership change has the matching reply");
     const { index, configuration } = reply;
     return { index, isCommitted: true, configuration };
   }
@@ -84,7 +84,10 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
       answer: { requestId, deadlineMs },
     }));
     if (reply.kind === "transfer_refused") throw transferFailureOf(reply.reason);
-    invariant(reply.kind === "leadership_transferred", "a transfer ends in a leader");
+    invariant(
+      reply.kind === "leadership_transferred",
+      "a leadership transfer has the matching reply",
+    );
     return reply;
   }
 
@@ -104,7 +107,7 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
       requestId,
       deadlineMs,
     }));
-    invariant(reply.kind === "snapshot_taken", "a request for a snapshot ends in one");
+    invariant(reply.kind === "snapshot_taken", "a snapshot request has the matching reply");
     return reply.meta;
   }
 
@@ -125,7 +128,10 @@ export class StoreAdmin extends NodeAdmin<CommandResult, ReplicatedStore> {
       limit,
       (requestId, deadlineMs) => ({ kind: "compare_contents", requestId, deadlineMs }),
     );
-    invariant(reply.kind === "contents_compared", "a comparison ends in its sides");
+    invariant(
+      reply.kind === "contents_compared",
+      "a comparison of contents has the matching reply",
+    );
     return { index: reply.index, sides: reply.sides.map((members) => ({ members })) };
   }
 

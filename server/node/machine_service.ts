@@ -51,7 +51,7 @@ export class MachineService<Result> extends NodeService<Result> {
         limit,
         (requestId, deadlineMs) => ({ kind: "propose", requestId, payload, deadlineMs }),
       );
-      invariant(reply.kind === "applied", "a proposal ends in a result");
+      invariant(reply.kind === "applied", "the reply to a proposal is its result");
       return reply.result;
     } catch (error) {
       this.monitor.failedProposals++;

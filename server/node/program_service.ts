@@ -134,7 +134,8 @@ export class ProgramService extends MachineService<Result> {
     return new ApiError(
       "members_outdated",
       `The program does not declare version ${this.machineVersion} of its state machine, and a later ` +
-        `one begins once all members have connected with it. Not so: ${outdated.join(", ")}.`,
+        "version takes effect only once all members have connected and declare it. " +
+        `Still missing: ${outdated.join(", ")}.`,
     );
   }
 

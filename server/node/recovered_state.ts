@@ -48,7 +48,7 @@ export function checkRepairable(
   const logged = recoveredMembers(recovered);
   if ((logged ?? members).length > 1 || (logged === null && hasJoined)) return;
   const what = corrupt === undefined
-    ? "No sound snapshot reaches its log"
+    ? "No intact snapshot covers the entries before its log"
     : `Entry ${corrupt.index} of its log is damaged`;
   // The damage may have taken the entries that added other members.
   const remedy = "restore a backup, or replace this member if others have joined it";

@@ -70,7 +70,7 @@ export class FilesInPlace {
   }
 
   #lost(name: string): LostLogError {
-    const reason = `It was deleted or replaced while the node ran, or its file "${name}" was`;
+    const reason = `The directory or its file "${name}" was deleted or replaced while the node ran`;
     return new LostLogError({ file: this.#directory.path, offsetBytes: null, reason });
   }
 }

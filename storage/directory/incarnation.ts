@@ -12,7 +12,7 @@ import { type Directory, openExisting, readStart, type Vfs, writeFileAtomic } fr
  * Reason for refusing a directory that has this file and no log: the node lost its votes and
  * acknowledgements.
  */
-export const LOG_IS_GONE = "It holds an incarnation but no log";
+export const LOG_IS_GONE = 'It holds the file "incarnation" of an earlier run, but no log';
 
 /** Name of the file. */
 export const INCARNATION_NAME = "incarnation";

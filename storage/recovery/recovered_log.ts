@@ -54,14 +54,16 @@ export class RecoveredLog {
    */
   add(run: EntryRun): string | null {
     const previousIndex = indexBefore(run.entries.get(0)!.index);
-    if (previousIndex > this.last.index) return "Entries are missing before this segment's";
+    if (previousIndex > this.last.index) {
+      return "Log entries are missing before those of this segment";
+    }
     if (previousIndex < this.#base.index) {
-      if (run.previousTerm === null) return "Entries are damaged before the log's first";
+      if (run.previousTerm === null) return "Corrupt entries precede the start of the log";
       // These entries replaced others whose segments were removed since. They have no gap
       // themselves.
       this.#base = { index: previousIndex, term: run.previousTerm };
     } else if (run.previousTerm !== null && this.termAt(previousIndex) !== run.previousTerm) {
-      return "Entries do not follow those before them";
+      return "Its entries do not match the term of the preceding entry";
     }
     this.#entries.replaceFrom(previousIndex - this.#base.index, run.entries);
     return null;

@@ -172,7 +172,7 @@ function requireScan({ name, sequence, reading }: FoundSegment): SegmentScan {
     throw new LostLogError({ file: name, offsetBytes, reason });
   }
   if (reading.header.sequence === sequence) return reading;
-  const reason = `It is segment ${reading.header.sequence} by its header`;
+  const reason = `Its header has the sequence number ${reading.header.sequence}, unlike its name`;
   throw new CorruptLogError({ file: name, offsetBytes: null, reason });
 }
 

@@ -63,7 +63,7 @@ export interface Row<Facts, Decision> {
 export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentDecision>[] = [
   {
     when: { tail: "corrupt" },
-    decision: { action: "refuse", as: "damaged", reason: "Durable records are damaged" },
+    decision: { action: "refuse", as: "damaged", reason: "Synced records are corrupt" },
   },
   {
     when: { tail: "clean", isSealed: false, next: "none", vote: "known" },
@@ -76,11 +76,19 @@ export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentDecision>[] = [
   // A node that forgot its vote could vote again in the same term.
   {
     when: { tail: "clean", isSealed: false, next: "none", vote: "unknown" },
-    decision: { action: "refuse", as: "lost", reason: "The last vote may have been damaged" },
+    decision: {
+      action: "refuse",
+      as: "lost",
+      reason: "The last vote may have been in corrupt bytes",
+    },
   },
   {
     when: { tail: "torn", isSealed: false, next: "none", vote: "unknown" },
-    decision: { action: "refuse", as: "lost", reason: "The last vote may have been damaged" },
+    decision: {
+      action: "refuse",
+      as: "lost",
+      reason: "The last vote may have been in corrupt bytes",
+    },
   },
   // The next segment begins with term and vote, so those of this one are not needed.
   {
@@ -108,7 +116,11 @@ export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentDecision>[] = [
   },
   {
     when: { tail: "clean", isSealed: true, next: "repeats" },
-    decision: { action: "refuse", as: "lost", reason: "The segment after it does not continue it" },
+    decision: {
+      action: "refuse",
+      as: "lost",
+      reason: "The next segment does not start at its end",
+    },
   },
   {
     when: { tail: "clean", isSealed: true, next: "none" },
@@ -116,11 +128,19 @@ export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentDecision>[] = [
   },
   {
     when: { tail: "clean", next: "disconnected" },
-    decision: { action: "refuse", as: "lost", reason: "The segment after it does not continue it" },
+    decision: {
+      action: "refuse",
+      as: "lost",
+      reason: "The next segment does not start at its end",
+    },
   },
   {
     when: { tail: "torn", isSealed: false, next: "disconnected" },
-    decision: { action: "refuse", as: "lost", reason: "Its end is damaged before a later segment" },
+    decision: {
+      action: "refuse",
+      as: "lost",
+      reason: "Its end is corrupt, and a later segment exists",
+    },
   },
   {
     when: { tail: "torn", isSealed: true },

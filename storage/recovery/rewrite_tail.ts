@@ -113,7 +113,7 @@ function copyRecords(frames: FrameWriter, batch: Uint8Array, before: ChainLink):
   let link = before;
   for (let offsetBytes = 0;;) {
     const frame = readFrame(batch, { offsetBytes, link });
-    invariant(typeof frame !== "string", "the last batch reads as it did", () => ({ frame }));
+    invariant(typeof frame !== "string", "the last batch is still valid", () => ({ frame }));
     if (frame.type === FRAME_TYPES.commit) return;
     frames.begin(frame.type);
     frames.body.raw(frame.content.subarray(FRAME_HEADER_BYTES));

@@ -76,7 +76,7 @@ export async function writeInitialData(
   initial: InitialData,
 ): Promise<SnapshotMeta> {
   const { identity, point } = initial;
-  invariant(point.last.index > 0, "a state that stands in a log stands behind an entry");
+  invariant(point.last.index > 0, "the initial snapshot covers at least one log entry");
   try {
     const options = { name: SAVING_SNAPSHOT_NAME, identity, point };
     const writer = await SnapshotWriter.create(directory, options);

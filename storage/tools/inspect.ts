@@ -281,8 +281,12 @@ function forecastFrom(plan: RecoveryPlan): OpenForecast {
     ...quarantined.map((name) => `${name} is renamed: it is damaged`),
     ...segments.flatMap(({ name, scan, action }) => {
       const at = `${scan.end.offsetBytes}`;
-      if (action === "truncate") return `${name} is cut at byte ${at}: what follows is torn`;
-      return action === "seal" ? `${name} is sealed at byte ${at}: the next one continues it` : [];
+      if (action === "truncate") {
+        return `${name} is truncated at byte ${at}: an interrupted write follows`;
+      }
+      return action === "seal"
+        ? `${name} is sealed at byte ${at}: the next segment continues it`
+        : [];
     }),
     ...obsolete.map((name) => `${name} is removed: a later segment replaces it`),
     ...(replacesLog ? ["The log starts again after the newest snapshot"] : []),

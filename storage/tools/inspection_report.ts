@@ -157,7 +157,7 @@ export function snapshotReportOf(found: FoundSnapshot, sizeBytes: number): Snaps
   const reason = found.content === "damaged"
     ? "Size or digest of the state does not match"
     : meta.last.index !== index
-    ? `It is the snapshot at ${meta.last.index} by its header`
+    ? `Its header has the log index ${meta.last.index}, unlike its name`
     : null;
   return { name, sizeBytes, condition: reason === null ? "sound" : "damaged", meta, reason };
 }

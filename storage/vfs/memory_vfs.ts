@@ -162,7 +162,9 @@ class Machine {
   }
 
   check(): void {
-    if (!this.isOn) throw new Error("Cannot reach the disk: The program was ended");
+    if (!this.isOn) {
+      throw new Error("Cannot reach the disk: The simulated machine has crashed or was killed");
+    }
   }
 
   handlesOf(inode: MemoryInode): Set<File> {

@@ -171,7 +171,7 @@ Deno.test("append rejects a repair of an entry whose index and term are not in t
     await assertRejects(
       () => other.append(batch),
       InvariantViolation,
-      "what is repaired is stored",
+      "a repair matches a stored entry",
     );
   }
 });

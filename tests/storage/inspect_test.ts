@@ -231,8 +231,8 @@ Deno.test("inspectDirectory reports a directory with snapshots but no log as dam
   assert(outlook.kind === "refused" && isDamaged);
   assertEquals(
     outlook.error.message,
-    `Cannot open "${PATH}": It holds snapshots but no log; the node may have forgotten what it ` +
-      "promised and must be replaced",
+    `Cannot open "${PATH}": It holds snapshots but no log; the node may have lost its vote or ` +
+      "acknowledged entries, and must be replaced",
   );
 });
 

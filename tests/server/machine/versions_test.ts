@@ -109,7 +109,7 @@ Deno.test(
     const [first] = await Promise.all([0, 1].map(open));
     await first!.query();
     const propose = () => first!.propose(1, { timeoutMs: 500 });
-    const { code, outcome } = await assertRejects(propose, ApiError, "Not so: n3.");
+    const { code, outcome } = await assertRejects(propose, ApiError, "Still missing: n3.");
     assertEquals([code, outcome], ["members_outdated", "not_applied"]);
     await open(2);
     assertEquals(await first!.propose(1), 2);

@@ -43,7 +43,7 @@ Deno.test("chooseStartMode picks bootstrap for a node without a log only if it h
 });
 
 Deno.test("chooseStartMode throws if the flags contradict a directory that has no log", () => {
-  assertThrows(() => modeOf(JOINING, LISTED), DirectoryUnusableError, "begins a new one");
+  assertThrows(() => modeOf(JOINING, LISTED), DirectoryUnusableError, "bootstraps a new one");
   assertThrows(() => modeOf(JOINING, {}, false), TypeError, "without a port");
   const moved = { ...LISTED, advertise: "http://127.0.0.1:3" };
   assertThrows(() => modeOf(EMPTY, moved), ConfigError, "Only a member with data can move");

@@ -269,7 +269,7 @@ Deno.test("a cluster member with a damaged log entry starts, and logs that it vo
     ...["--cluster", `n1=${own},n2=${other}`],
   ]);
   const code = run(surroundings);
-  await shown(surroundings, /(1) damaged log entry: votes, but cannot lead/);
+  await shown(surroundings, /(1) damaged log entry: this node can still vote, but cannot lead/);
   surroundings.stop("terminate");
   assertEquals(await code, 0);
   await Deno.remove(directory, { recursive: true });
