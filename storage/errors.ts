@@ -1,29 +1,32 @@
-// Errors of a data directory, one class for each thing that an operator does about it.
+// Errors of a data directory. Each class calls for a different action by the operator.
 
 import type { NodeIdentity } from "./identity.ts";
 
-/** The location of damage. */
+/** Where corruption was found in a data directory, and what is wrong there. */
 export interface CorruptLocation {
   /** Name of the file; the path of the directory if a file is missing. */
   readonly file: string;
-  /** Offset of the first wrong byte, or null if it is not a single place. */
+  /** Offset of the first corrupt byte; null if the corruption has no single location. */
   readonly offsetBytes: number | null;
-  /** Description of the damage. */
+  /** What is wrong with the data, such as "Checksum does not match". */
   readonly reason: string;
 }
 
-/** A file does not hold what was durable in it. The store changed nothing in the directory. */
+/**
+ * A file of the data directory no longer holds data that was durably written to it. The store has
+ * not changed the directory.
+ */
 export class CorruptLogError extends Error {
-  /** Name of the class. */
+  /** `CorruptLogError`, or `LostLogError` for that subclass. */
   override readonly name: string = "CorruptLogError";
   /** Name of the file; the path of the directory if a file is missing. */
   readonly file: string;
-  /** Offset of the first wrong byte, or null if it is not a single place. */
+  /** Offset of the first corrupt byte; null if the corruption has no single location. */
   readonly offsetBytes: number | null;
-  /** Description of the damage. */
+  /** What is wrong with the data, such as "Checksum does not match". */
   readonly reason: string;
 
-  /** Builds the message. */
+  /** Creates the error, with a message that names the file, the offset and the reason. */
   constructor(damage: CorruptLocation) {
     super(messageOf(damage));
     this.file = damage.file;
@@ -33,14 +36,14 @@ export class CorruptLogError extends Error {
 }
 
 /**
- * The end of the log or the last vote may be missing, and nothing in the directory says what they
- * were. The node could break its promises and must be replaced.
+ * The end of the log or the last vote may be missing, and the remaining files do not say what was
+ * lost. The node could vote twice or deny entries that it has acknowledged, so it must be replaced.
  */
 export class LostLogError extends CorruptLogError {
-  /** Name of the class. */
+  /** Always `LostLogError`. */
   override readonly name = "LostLogError";
 
-  /** Builds the message. */
+  /** Creates the error, with a message that also says that the node must be replaced. */
   constructor(damage: CorruptLocation) {
     super(damage);
     this.message +=
@@ -57,14 +60,14 @@ function messageOf({ file, offsetBytes, reason }: CorruptLocation): string {
 export class IdentityMismatchError extends Error {
   /** Always `IdentityMismatchError`. */
   override readonly name = "IdentityMismatchError";
-  /** Name of the file that says so. */
+  /** The file whose header names a different cluster or node, or the path of the directory. */
   readonly file: string;
-  /** The node that tried to open it. */
+  /** The identity of the node that tried to open the directory. */
   readonly expected: NodeIdentity;
-  /** The node that it belongs to. */
+  /** The identity that is stored in the directory. */
   readonly found: NodeIdentity;
 
-  /** Builds the message. */
+  /** Creates the error, with a message that names both identities. */
   constructor(
     mismatch: {
       readonly file: string;
@@ -89,11 +92,11 @@ export class UnsupportedFormatError extends Error {
   override readonly name = "UnsupportedFormatError";
   /** Name of the file. */
   readonly file: string;
-  /** Its format version. */
+  /** The format version in the file's header. */
   readonly version: number;
 
   /**
-   * Builds the message.
+   * Creates the error, with a message that names the file and both versions.
    *
    * @param versionMax The newest version this release reads.
    */
@@ -114,10 +117,10 @@ export class DirectoryInUseError extends Error {
   readonly directory: string;
 
   /**
-   * Builds the message.
+   * Creates the error, with a message that names the directory.
    *
-   * @param directory Its path.
-   * @param reason Who has it open.
+   * @param directory Path of the data directory.
+   * @param reason A sentence that says who has the directory open.
    */
   constructor(directory: string, reason = "Another process has it open") {
     super(`Cannot open data directory "${directory}": ${reason}`);
@@ -125,19 +128,19 @@ export class DirectoryInUseError extends Error {
   }
 }
 
-/** The directory cannot be made, read or written. */
+/** The data directory cannot be created, read or written. */
 export class DirectoryUnusableError extends Error {
   /** Always `DirectoryUnusableError`. */
   override readonly name = "DirectoryUnusableError";
   /** Path of the data directory. */
   readonly directory: string;
-  /** Reason that the system gave. */
+  /** Why the directory cannot be used, such as "Permission denied". */
   readonly reason: string;
 
   /**
-   * Builds the message.
+   * Creates the error, with a message that names the directory and the reason.
    *
-   * @param reason Reason that the system gave, with a capital and without a full stop.
+   * @param reason Why the directory cannot be used, capitalized and without a full stop.
    */
   constructor(directory: string, reason: string, options?: ErrorOptions) {
     super(`Cannot use data directory "${directory}": ${reason}`, options);
@@ -155,7 +158,7 @@ export class StoreFailedError extends Error {
   override readonly name = "StoreFailedError";
 
   /**
-   * Builds the message.
+   * Creates the error, with a message that quotes that of `cause`.
    *
    * @param cause The first failure.
    */

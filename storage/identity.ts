@@ -1,4 +1,4 @@
-// The identity of a node, which every file carries.
+// The cluster id and node id, which the headers of the data files carry.
 
 import type { NodeId } from "@raftkv/core/raft";
 
@@ -10,7 +10,7 @@ export interface NodeIdentity {
   readonly nodeId: NodeId;
 }
 
-/** Whether both are the same node of the same cluster. */
+/** Whether two identities name the same node of the same cluster. */
 export function isSameNode(a: NodeIdentity, b: NodeIdentity): boolean {
   return a.clusterId === b.clusterId && a.nodeId === b.nodeId;
 }

@@ -74,7 +74,7 @@ export class MemoryStore implements Storage {
     this.#recovered = recoveredFrom(this.#disk);
   }
 
-  /** Ends this store like a power cut, and opens another on what was durable. */
+  /** Simulates a power cut: closes this store, and returns a new one with only the durable state. */
   crash(): MemoryStore {
     this.#isOpen = false;
     const { base, entries } = recoveredFrom(this.#disk);
@@ -84,7 +84,10 @@ export class MemoryStore implements Storage {
     return successor;
   }
 
-  /** State that was found when the store was opened. It is dropped at the first write. */
+  /**
+   * The term, vote, snapshot and log that the store held at opening. Not readable after the first
+   * write.
+   */
   get recovered(): DurableState {
     invariant(this.#recovered !== null, "the recovered state is read only before the first write");
     return this.#recovered;
@@ -106,10 +109,10 @@ export class MemoryStore implements Storage {
     if (batch.hardState !== null) disk.hardState = batch.hardState;
   }
 
-  /** Always false: memory has no limit here. */
+  /** Always false: a store in memory never runs out of space. */
   readonly isShortOfRoom = false;
 
-  /** Always succeeds. */
+  /** Always resolves to true, since a store in memory needs no reserved space. */
   async reclaimRoom(): Promise<boolean> {
     await this.#crashPoint();
     return true;
@@ -212,7 +215,10 @@ export class MemoryStore implements Storage {
     this.#disk.snapshots = all.slice(0, KEPT_COUNT);
   }
 
-  /** Leaves time for a crash between a call and its effect. */
+  /**
+   * Yields, so that a test can crash the store between a call and its effect. Throws if the store
+   * is closed by then.
+   */
   async #crashPoint(pause?: () => Promise<void>): Promise<void> {
     await pause?.();
     if (!this.#isOpen) throw new Error("Cannot use the store: It is closed");

@@ -26,7 +26,7 @@ export { clearUnusedLog } from "./recovery/discard_unused_log.ts";
 export { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs/vfs.ts";
 export { isOutOfFiles, makeDurably, syncDirectory } from "./vfs/deno_vfs.ts";
 
-// Earlier names. Programs that use them keep working.
+// Deprecated aliases, kept so that programs that use them keep working.
 export {
   /** @deprecated Renamed to {@linkcode CorruptLocation}. */
   type CorruptLocation as DamagedPlace,

@@ -1,10 +1,10 @@
 // Mutual exclusion of asynchronous functions.
 
-/** A lock that callers get in the order in which they ask. */
+/** An asynchronous lock that callers acquire in the order of their calls. */
 export class Mutex {
   #tail: Promise<void> = Promise.resolve();
 
-  /** Runs `work` alone, after all earlier calls have ended or failed. */
+  /** Runs `work` after all earlier calls have resolved or rejected, and before any later one. */
   runExclusive<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#tail.then(work);
     this.#tail = result.then(() => {}, () => {});

@@ -1,22 +1,23 @@
-// Recovery: how a node opens its data directory after a stop, a crash or damage to the disk.
+// Recovery: how a node opens its data directory after a stop, a crash or disk corruption.
 //
 // A crash leaves a torn write at the end of the log, which the node never acknowledged and may
 // drop. A bad sector looks much the same, but may hold a committed entry or a vote. Truncating the
-// log there could delete the last copy of an entry, and two damaged nodes of three could elect no
-// leader to send the rest. Refusing to start would turn every bad sector into the loss of a member.
+// log there could delete the last copy of an entry, and if two nodes of three did so, they could
+// not elect a leader that sends them the rest. Refusing to start would turn every bad sector into
+// the loss of a member.
 //
-// So each batch records up to where the log was synced before it. Bad bytes that a later batch
-// calls durable are damage; others at the end are a torn write. A start takes these steps:
+// So each batch records up to where the log was synced before it. Invalid bytes before such an
+// offset are corruption; other invalid bytes at the end are a torn write. A start takes these
+// steps:
 //
 // 1. It locks the directory, and reads the segments and snapshots.
 // 2. It makes a plan by the tables in recovery/recovery_rules.ts, and loads the newest usable
 //    snapshot. If the state machine refuses that one, it plans again.
-// 3. It truncates a torn write, and completes an interrupted change of segment
-//    (recovery/repair.ts).
+// 3. It truncates a torn write, and completes an interrupted segment rotation (recovery/repair.ts).
 // 4. It copies the last batch to a new file, since that batch may be readable without being durable
 //    (recovery/rewrite_tail.ts).
 //
-// Damaged entries stay in the log as gaps. The running node fetches them from any member by index
+// Corrupt entries stay in the log as gaps. The running node fetches them from any member by index
 // and term, which identify an entry in the whole cluster (core/replica/repairs.ts). A node without
 // a usable snapshot keeps its log and its vote, and fetches a snapshot. It stays a voter, since a
 // change of members might lack a majority.
@@ -30,7 +31,7 @@
 // - A node with gaps votes, but does not campaign. It commits, applies and acknowledges nothing
 //   from the first gap on.
 //
-// One case is undecidable: a last batch that was synced and then damaged looks like a torn write,
+// One case is undecidable: a last batch that was synced and then corrupted looks like a torn write,
 // and is truncated. And repair needs a source. If a majority has lost an entry that no running node
 // holds, the cluster waits for a node that does. Two nodes of three also wait for the third if one
 // has lost its snapshots, and the other is a new leader that has not applied that far.
@@ -71,42 +72,48 @@ import {
 } from "./vfs/vfs.ts";
 import { Wal } from "./wal/wal.ts";
 
-/** Options of a store. */
+/** Options of {@linkcode openStore}: the identity of the node, and optional settings. */
 export interface StoreOptions extends NodeIdentity {
   /** Size at which a log segment is closed, in bytes; `LIMITS.segmentBytesMax` by default. */
   readonly segmentBytesMax?: number;
-  /** Disk space to reserve for deletes, in bytes; none by default. */
+  /**
+   * Disk space to hold back, in bytes, so that deletes can be logged on a full disk; none by
+   * default.
+   */
   readonly reserveBytes?: number;
-  /** The file system; that of the machine by default. */
+  /** The file system to use; the real one by default. */
   readonly vfs?: Vfs;
   /**
-   * Pauses between two slices of a snapshot, given the milliseconds of work since the last pause.
-   * By default it rests a multiple of that time, or one turn of the event loop if it is 0.
+   * Called between two slices of a snapshot, with the milliseconds of work since the last pause, to
+   * let other work run. By default it sleeps a multiple of that time, or yields for one turn of the
+   * event loop if the time is 0.
    */
   readonly pause?: Pause;
-  /** Returns monotonic time in milliseconds; that of the machine by default. */
+  /** Returns monotonic time in milliseconds; `performance.now()` by default. */
   readonly nowMs?: () => number;
-  /** Returns at most 65,536 random bytes; those of the machine by default. */
+  /** Returns `count` random bytes, where `count` is at most 65,536; uses `crypto` by default. */
   readonly randomBytes?: (count: number) => Uint8Array;
   /** Reports repeatedly how much of the directory has been read. */
   readonly onProgress?: (progress: ReadProgress) => void;
   /**
-   * Begins to restore the state machine. The store opens with the newest snapshot that a restorer has
-   * finished, and passes over those that it refuses. By default the store trusts the digest.
+   * Creates a restorer, which loads a snapshot into the state machine. The store tries its
+   * snapshots newest first, and opens with the first that a restorer accepts. Without this option,
+   * a snapshot is accepted if its digest matches.
    */
   readonly restorer?: () => StateRestorer;
-  /** Reports a snapshot that the restorer refused. */
+  /** Called for each snapshot that is skipped because the restorer rejected it. */
   readonly onUnloadable?: (error: Error) => void;
 }
 
 /**
- * Opens the store of a node and recovers its durable state. Makes the directory if there is none.
+ * Opens the store of a node and recovers its durable state. Creates the directory if it does not
+ * exist.
  *
  * @throws {DirectoryUnusableError} if the directory cannot be made, read or written
  * @throws {DirectoryInUseError} if another process has it open
  * @throws {IdentityMismatchError} if it belongs to another node or cluster
  * @throws {UnsupportedFormatError} if a later release wrote it
- * @throws {CorruptLogError} if it is damaged and peers cannot repair it
+ * @throws {CorruptLogError} if it is corrupt and peers cannot repair it
  * @throws {LostLogError} if it may have lost the end of its log, or its vote
  * @throws {StorageFullError} if the disk is too full to rewrite the last batch
  * @throws {RangeError} if an id is empty or longer than 255 bytes
@@ -127,7 +134,7 @@ export async function openStore(path: string, options: StoreOptions): Promise<St
  * Reads the identity of a directory without opening the store; null if no node has used it.
  *
  * @throws {UnsupportedFormatError} if a later release wrote it
- * @throws {LostLogError} if its first segment is damaged, or its log is missing
+ * @throws {LostLogError} if its first segment is corrupt, or its log is missing
  */
 export async function readIdentity(
   path: string,
@@ -139,7 +146,7 @@ export async function readIdentity(
   const [first] = segmentFilesIn(names);
   if (first === undefined) {
     if (!names.includes(INCARNATION_NAME)) return null;
-    // Peers would accept it as the node that it was, although its votes are gone.
+    // Peers would accept the node under its old incarnation, although it has lost its votes.
     throw new LostLogError({ file: path, offsetBytes: null, reason: LOG_IS_GONE });
   }
   const { name } = first;
@@ -173,7 +180,8 @@ export async function openLocked(
   );
   const wal = new Wal({ directory, identity, segmentBytesMax, ...start });
   const { recovered, snapshots, lastApplied } = start;
-  // No closure here may name `start` or `recovered`. All share one scope, and the store keeps some.
+  // No closure in this function may refer to `start` or `recovered`. The closures share one scope,
+  // and the store keeps some of them, so the recovered log would never be garbage collected.
   const newBase = start.replacesLog ? recovered.base : null;
   const reserve = await closeOnFailure(wal, async () => {
     // The snapshot replaces the log, so the next segment starts after it.
@@ -194,7 +202,7 @@ export async function openLocked(
   });
 }
 
-/** Runs `work`, and repeats it without the reserved space if the disk is full. */
+/** Runs `work`. If the disk is full, deletes the reserve file and runs `work` again. */
 async function withReservedSpace<T>(directory: Directory, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -220,7 +228,8 @@ async function recoverDirectory(
   const names = await directory.list();
   const plan = await planAndRestore(directory, { ...options, names });
   await removeUnfinished(directory, names);
-  // The record of a discarded log says nothing about a new one. Any other file of its name may be large.
+  // If the log is new, a record of the last applied entry belongs to a discarded log, and is
+  // removed. So is a file of that name that is no valid record, since it may be large.
   const lastApplied = plan === null ? null : await readAppliedRecord(directory, identity);
   if (lastApplied === null) await removeAppliedRecord(directory);
   const opened = plan === null
@@ -229,7 +238,10 @@ async function recoverDirectory(
   return { ...opened, lastApplied };
 }
 
-/** Plans the recovery, and plans it again for as long as the chosen snapshot does not load. */
+/**
+ * Plans the recovery and restores the chosen snapshot. Whenever the state machine rejects that
+ * snapshot, plans again without it.
+ */
 async function planAndRestore(
   directory: Directory,
   options: Recovering & { readonly names: readonly string[] },

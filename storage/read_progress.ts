@@ -4,7 +4,7 @@ import { sequenceOf } from "./wal/segment.ts";
 import { snapshotIndexOf } from "./snapshot/snapshot_header.ts";
 import { type Directory, sizeOf } from "./vfs/vfs.ts";
 
-/** Amount of a directory that has been read. */
+/** How much of a data directory has been read so far, for progress reports. */
 export interface ReadProgress {
   /** Bytes of segments and snapshots that were read or skipped. */
   readonly bytesRead: number;
@@ -12,7 +12,7 @@ export interface ReadProgress {
   readonly bytesTotal: number;
 }
 
-/** Counts and reports the bytes that are read. */
+/** Reports progress while the segments and snapshots of a data directory are read. */
 export class ProgressMeter {
   readonly #onProgress: (progress: ReadProgress) => void;
   readonly #sizes: ReadonlyMap<string, number>;
@@ -28,7 +28,7 @@ export class ProgressMeter {
     this.#bytesTotal = sizes.values().reduce((sum, sizeBytes) => sum + sizeBytes, 0);
   }
 
-  /** Adds up the sizes of the segments and snapshots among `names`. */
+  /** Creates a meter whose total is the size of all segments and snapshots among `names`. */
   static async over(
     directory: Directory,
     { names, onProgress }: {
@@ -44,12 +44,12 @@ export class ProgressMeter {
     return new ProgressMeter(sizes, onProgress);
   }
 
-  /** Reports the bytes read of the current file. */
+  /** Reports that `bytesRead` bytes of the current file have been read so far. */
   within(bytesRead: number): void {
     this.#report(this.#bytesBefore + bytesRead);
   }
 
-  /** Reports that a file is finished. */
+  /** Reports that the file `name` has been read completely, or skipped. */
   done(name: string): void {
     this.#bytesBefore += this.#sizes.get(name) ?? 0;
     this.#report(this.#bytesBefore);

@@ -10,11 +10,11 @@ import type { StorePlace } from "./testing/fixtures.ts";
 
 export type { StoreCase, StorePlace } from "./testing/fixtures.ts";
 
-/** An implementation under test. */
+/** An implementation of `Storage` that the contract tests run against. */
 export interface StoreSubject {
-  /** Its name in test titles. */
+  /** The name of the implementation, which begins each test's title. */
   readonly name: string;
-  /** Creates a place where stores can be opened one after another. */
+  /** Creates an empty location for one test, such as a temporary directory. */
   prepare(): Promise<StorePlace>;
 }
 

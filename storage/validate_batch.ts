@@ -12,10 +12,10 @@ import {
   TERM_ZERO,
 } from "@raftkv/core/raft";
 
-/** The durable part of a batch. */
+/** The part of a batch that is written to disk: term and vote, entries and repairs. */
 export type WrittenBatch = Omit<PersistBatch, "ticket">;
 
-/** The stored state before a batch. */
+/** The end points of the stored log and its term and vote, against which a new batch is validated. */
 export interface StoredState {
   /** Position before the first stored entry. */
   readonly base: LogPosition;

@@ -1,9 +1,11 @@
-// The record of the last entry that the node has applied. It is a hint: without it a node waits for a
-// leader before it serves from its own state. But an outdated one would let it serve an old state, so
-// a record that cannot be kept up is removed.
+// Stores the index and term of the last entry that the node has applied. The record is optional:
+// without it, a restarted node waits for a leader before it serves reads from its own state. An
+// outdated record, however, would let the node serve an old state, so the file is removed if it
+// cannot be updated.
 //
-// The file holds two copies, which are overwritten in place. One is synced before the other is touched.
-// A power cut may leave an older record in the other, so a copy counts only if both are intact.
+// The file holds two copies of the record, which are overwritten in place. One copy is synced
+// before the other is touched. A power cut may leave an older record in the second copy, so the
+// file is used only if both copies are intact.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import {
@@ -19,23 +21,28 @@ import { type Directory, type File, NoSpaceError, readStart } from "../vfs/vfs.t
 import { encodeFileHeader, parseFileHeader } from "../wal/file_header.ts";
 
 /**
- * Name of the file. Releases that keep no record take it for an unfinished reserve and remove it when
- * they start. Under any other name it would outlive their writes, and be outdated unnoticed.
+ * File name of the record of the last applied entry. The odd name is deliberate: older releases,
+ * which do not update the record, take this file for an unfinished disk space reserve and delete it
+ * when they start. Under any other name the record would survive a downgrade, and become outdated
+ * without anybody noticing.
  */
 export const APPLIED_RECORD_NAME = "reserve.new";
 
-/** Its name until it is complete. */
+/** Temporary file name of the record of the last applied entry, until it is completely written. */
 export const UNFINISHED_APPLIED_RECORD_NAME = "applied.new";
 
-/** Writes the record of one open directory. */
+/** Writes the file that records the last applied log entry of one open data directory. */
 export class AppliedRecord {
   readonly #directory: Directory;
   readonly #identity: NodeIdentity;
   readonly #mutex = new Mutex();
   #file: File | null = null;
-  /** The copy to write first: the one that was not synced. */
+  /**
+   * Which of the two copies in the file (0 or 1) to overwrite next: the copy that is not synced
+   * yet.
+   */
   #first = 0;
-  /** The latest entry that waits for an earlier write. */
+  /** The newest position passed to `write` that is not being written yet; null if there is none. */
   #waiting: LogPosition | null = null;
 
   constructor(directory: Directory, identity: NodeIdentity) {
@@ -43,14 +50,18 @@ export class AppliedRecord {
     this.#identity = identity;
   }
 
-  /** Records an entry durably, or a later one that is given meanwhile. On a full disk it may leave no record. */
+  /**
+   * Durably records `applied` as the last applied entry. If further calls arrive while this one
+   * waits for an earlier write, only the newest position is written. On a full disk, the file may
+   * be removed instead.
+   */
   write(applied: LogPosition): Promise<void> {
     this.#waiting = applied;
     return this.#mutex.runExclusive(async () => {
       if (this.#waiting === null) return;
       const copy = encodeCopy(this.#identity, this.#waiting);
       this.#waiting = null;
-      // The second attempt has the space of the old record.
+      // A failed first attempt removes the old file, so the second attempt can use its space.
       if (!await this.#writeOrRemove(copy)) await this.#writeOrRemove(copy);
     });
   }
@@ -60,7 +71,7 @@ export class AppliedRecord {
     this.#file = null;
   }
 
-  /** Returns whether the disk had space. */
+  /** Writes the record and returns true. If the disk is full, removes the file and returns false. */
   async #writeOrRemove(copy: Uint8Array): Promise<boolean> {
     try {
       await (this.#file === null ? this.#create(copy) : this.#overwrite(this.#file, copy));
@@ -73,7 +84,10 @@ export class AppliedRecord {
     }
   }
 
-  /** Each process begins a new file: after a failed sync of the old one, a further sync proves nothing. */
+  /**
+   * Creates the file. Each process starts a new file, because an earlier process may have had a
+   * failed sync on the old one, after which a successful sync does not guarantee durability.
+   */
   async #create(copy: Uint8Array): Promise<void> {
     this.#file = await this.#directory.create(UNFINISHED_APPLIED_RECORD_NAME);
     this.#file.writeAt(0, concatBytes([copy, copy]));
@@ -90,7 +104,9 @@ export class AppliedRecord {
   }
 }
 
-/** Returns the recorded entry; null if the directory has no intact record of this node. */
+/**
+ * Returns the recorded last applied entry; null if the directory has no intact record of this node.
+ */
 export async function readAppliedRecord(
   directory: Directory,
   identity: NodeIdentity,
@@ -108,7 +124,7 @@ export async function readAppliedRecord(
   }
 }
 
-/** Removes the record durably, if there is one. */
+/** Durably removes the record of the last applied entry and its temporary file, if they exist. */
 export async function removeAppliedRecord(directory: Directory): Promise<void> {
   const names = await directory.list();
   const found = [UNFINISHED_APPLIED_RECORD_NAME, APPLIED_RECORD_NAME]
@@ -119,7 +135,7 @@ export async function removeAppliedRecord(directory: Directory): Promise<void> {
 
 const MAGIC = "RaftKVap";
 
-/** Returns one copy. Its length depends on the identity alone. */
+/** Encodes one copy of the record. Its length depends only on the identity, not on index and term. */
 function encodeCopy({ clusterId, nodeId }: NodeIdentity, { index, term }: LogPosition): Uint8Array {
   return encodeFileHeader(MAGIC, (writer) => {
     writer.text(clusterId);

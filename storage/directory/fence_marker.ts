@@ -1,4 +1,5 @@
-// Marks a data directory from which no node may serve, since other members know the node by other data.
+// Fences a data directory: no node may serve from it, because the other members know this node by a
+// different data directory.
 //
 // The file `fenced` holds the id of the cluster in its first line, and then the reason for the
 // operator. It has no effect once the directory belongs to another cluster.
@@ -7,7 +8,8 @@ import { denoVfs } from "../vfs/deno_vfs.ts";
 import { openExisting, readStart, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
 
 /**
- * Marks a directory durably.
+ * Durably writes the `fenced` marker file, which forbids a node to serve in the cluster `clusterId`
+ * from this data directory. `reason` is shown to the operator.
  *
  * @throws {DirectoryUnusableError} if the directory is not there
  */
@@ -20,7 +22,10 @@ export async function writeFence(
   await writeFileAtomic(directory, { name: FENCE_NAME, text: `${clusterId}\n${reason}\n` });
 }
 
-/** Returns the reason why a directory must not serve in this cluster; null if it may. */
+/**
+ * Returns the reason that {@linkcode writeFence} stored for this cluster; null if the data
+ * directory is not fenced in it.
+ */
 export async function readFence(
   path: string,
   clusterId: string,

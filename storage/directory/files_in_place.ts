@@ -1,5 +1,6 @@
-// Notices that the files of an open store were deleted or replaced. The system still writes and syncs an
-// open file that has lost its name, but the next start would not find it.
+// Detects that the files of an open store were deleted or replaced. The operating system still
+// writes and syncs an open file that has been unlinked, but the next start would not find that
+// file.
 
 import { LostLogError } from "../errors.ts";
 import { isOutOfFiles } from "../vfs/deno_vfs.ts";
@@ -9,14 +10,20 @@ import { INCARNATION_NAME } from "./incarnation.ts";
 
 type Log = Pick<Wal, "segmentNames" | "durableEnd">;
 
-/** The last bytes of a batch: the fields and the checksum of its commit, which are never blank. */
+/**
+ * Size of the end of a batch: the fields and checksum of its commit record, which are never all
+ * zero.
+ */
 const COMMIT_BYTES = 28;
 
-/** The segments of one store's log, and the file of its incarnation if it has one. */
+/**
+ * Detects that a store's log segments or its incarnation file were deleted or replaced while in
+ * use.
+ */
 export class FilesInPlace {
   readonly #directory: Directory;
   readonly #wal: Log;
-  /** The ids of the files at the last check, by their names. */
+  /** The file ids (see `Directory.fileId`) that the previous check found, by file name. */
   #ids: ReadonlyMap<string, string> = new Map();
   /** The end of the log at the last check. */
   #end: Log["durableEnd"] | null = null;
@@ -27,9 +34,10 @@ export class FilesInPlace {
   }
 
   /**
-   * Checks that the files have their names, are those of the last call, and still hold the log.
+   * Checks that the log segments and the incarnation file still exist, are the same files as at the
+   * previous call, and that the end of the log has not been overwritten.
    *
-   * @throws {LostLogError} if one is gone or overwritten, or another file has its name
+   * @throws {LostLogError} if a file is missing or overwritten, or another file has taken its name
    */
   async check(): Promise<void> {
     const directory = this.#directory;
@@ -46,7 +54,8 @@ export class FilesInPlace {
       if (id !== null) ids.set(name, id);
     }
     this.#ids = ids;
-    // An older copy that is written over a file keeps its id. Later batches then follow a gap.
+    // Copying an older version over a segment keeps its file id, but leaves zeros between the end
+    // of that version and later batches. So check that the last commit records are still there.
     const before = this.#end;
     const now = this.#wal.durableEnd;
     const hasGrown = before?.name !== now.name || before.offsetBytes !== now.offsetBytes;
@@ -62,7 +71,7 @@ export class FilesInPlace {
       const file = await this.#directory.open(name, "read");
       await file.readAt(offsetBytes - COMMIT_BYTES, commit).finally(() => file.close());
     } catch (error) {
-      // The next check finds a file that is missing.
+      // A missing file is reported by the next check.
       if (isOutOfFiles(error) || await this.#directory.fileId?.(name) === null) return false;
       throw error;
     }

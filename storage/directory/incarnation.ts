@@ -1,6 +1,6 @@
-// The incarnation of a data directory: 16 random bytes, drawn when the directory is made. If a node
-// loses its directory, it returns with another incarnation. Its peers then know that it forgot its
-// votes and acknowledgements.
+// The incarnation of a data directory: 16 random bytes, generated when the directory is created. A
+// node that loses its directory comes back with a different incarnation. That tells its peers that
+// it has forgotten its votes and acknowledgements.
 //
 // The file `incarnation` holds them as 32 hex digits and a line feed.
 
@@ -9,16 +9,16 @@ import { CorruptLogError } from "../errors.ts";
 import { type Directory, openExisting, readStart, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
 
 /**
- * Reason for refusing a directory that has this file and no log: the node lost its votes and
- * acknowledgements.
+ * Error text for a directory that has an `incarnation` file but no log, which means that the node
+ * has lost its votes and acknowledgements.
  */
 export const LOG_IS_GONE = 'It holds the file "incarnation" of an earlier run, but no log';
 
-/** Name of the file. */
 export const INCARNATION_NAME = "incarnation";
 
 /**
- * Reads the incarnation of a directory whose store is open, or draws one durably if there is none.
+ * Returns the incarnation (the random id) of a data directory whose store is open. If the directory
+ * has none yet, generates one and stores it durably.
  *
  * @returns 32 lower-case hex digits
  * @throws {CorruptLogError} if the file holds something else

@@ -1,15 +1,17 @@
-// Marks a data directory whose node joined a cluster. Until its log holds the members, the node
-// asks the others for them. Without the mark it would start a cluster of its own under the same
-// name.
+// Marks a data directory whose node joined an existing cluster. Until its log contains the member
+// list, such a node asks the other members for it. Without the marker, the node would bootstrap a
+// cluster of its own under the same name.
 //
-// The file `joining` holds the URLs of members that the node was given, one a line. It stays for good.
+// The file `joining` holds the member URLs that the node was given, one per line. It is never
+// removed.
 
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import { CorruptLogError } from "../errors.ts";
 import { readStart, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
 
 /**
- * Marks a directory durably, and makes it if there is none.
+ * Durably records that the node of this data directory joins an existing cluster through the
+ * members at `urls`. Creates the directory if it does not exist.
  *
  * @param urls At least one; none has a line feed in it.
  * @throws {DirectoryUnusableError} if the directory cannot be made or written
@@ -27,7 +29,8 @@ export async function writeJoining(
 }
 
 /**
- * Returns the URLs of members that the node was given; null if it never joined a cluster.
+ * Returns the member URLs that {@linkcode writeJoining} stored; null if the node never joined a
+ * cluster.
  *
  * @throws {CorruptLogError} if the file is not one that {@linkcode writeJoining} wrote
  */

@@ -6,22 +6,24 @@
 
 import { type Directory, type File, NoSpaceError, sizeOf } from "../vfs/vfs.ts";
 
-/** Name of the reserved file. */
+/** Name of the file that reserves disk space. */
 export const RESERVE_NAME = "reserve";
 
-/** Its name until it is complete. */
+/** Temporary name of the file that reserves disk space, until it is completely written. */
 export const UNFINISHED_RESERVE_NAME = "reserve.part";
 
-/** Size and dependencies of a reserve. */
 export interface ReserveOptions {
   /** Size of the reserve; 0 for none. */
   readonly sizeBytes: number;
-  /** Pauses between two writes. */
+  /** Lets other work run while the reserve file is being filled. */
   readonly pause: () => Promise<void>;
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
-/** The reserved space of one open directory. Its methods are called one at a time. */
+/**
+ * Disk space that is held back as a file in the data directory, and released when the disk is full.
+ * Its methods must be called one at a time.
+ */
 export class ReservedSpace {
   readonly #directory: Directory;
   readonly #sizeBytes: number;
@@ -43,7 +45,10 @@ export class ReservedSpace {
     return reserve;
   }
 
-  /** Deletes what an earlier process reserved; returns whether there was any. */
+  /**
+   * Deletes the reserve file, finished or not, that an earlier process left; returns whether there
+   * was one.
+   */
   static async releaseIn(directory: Directory): Promise<boolean> {
     const names = await directory.list();
     const held = [RESERVE_NAME, UNFINISHED_RESERVE_NAME].filter((name) => names.includes(name));
@@ -64,7 +69,10 @@ export class ReservedSpace {
     return true;
   }
 
-  /** Allocates the space again, if the disk has twice as much; returns whether it is allocated. */
+  /**
+   * Recreates the reserve file, which needs twice its size in free space; returns whether the space
+   * is now reserved.
+   */
   async allocate(): Promise<boolean> {
     if (this.#isAllocated) return true;
     let file: File | null = null;
@@ -96,7 +104,10 @@ export class ReservedSpace {
     else await this.allocate();
   }
 
-  /** Writes twice as much as is kept. Otherwise the next batch would need the reserve at once. */
+  /**
+   * Writes twice the size of the reserve, then truncates the file to that size. This leaves some
+   * space free; otherwise the next batch would use up the reserve again.
+   */
   async #fill(file: File): Promise<void> {
     const endBytes = 2 * this.#sizeBytes;
     for (let at = 0; at < endBytes; at += BLOCK_BYTES) {

@@ -17,7 +17,7 @@ import { lockDirectory, openExisting, type Vfs } from "../vfs/vfs.ts";
  * Removes the log if the node never contacted another one and no client wrote to it. Returns
  * whether it did; the next start then begins a new node.
  *
- * @param identity The node that it belongs to.
+ * @param identity The cluster and node that own the directory.
  * @throws {DirectoryInUseError} if another process has it open
  * @throws as `openStore` does
  */
@@ -33,7 +33,8 @@ export async function clearUnusedLog(
     await store.close();
     const names = await directory.list();
     if (!isUnused) return false;
-    // The incarnation is removed first: one without a log is refused, a log without one is not.
+    // Remove the incarnation first, in case of a crash in between: a directory with an incarnation
+    // but no log is refused, while one with a log but no incarnation opens.
     if (names.includes(INCARNATION_NAME)) {
       await directory.remove(INCARNATION_NAME);
       await directory.sync();
@@ -46,13 +47,17 @@ export async function clearUnusedLog(
   }
 }
 
-/** Whether the log holds only what a node writes when it elects itself. */
+/**
+ * Whether the log holds only entries that a lone node writes by itself after it has elected itself:
+ * no client writes, no other members, and no vote for another node.
+ */
 function holdsOwnEntriesOnly(
   { recovered: { hardState, snapshot, base, entries }, stateVersion = 1 }: Storage,
   { nodeId }: NodeIdentity,
 ): boolean {
   const { votedFor } = hardState;
-  // The same bytes may be a command of another state machine, whose log has no version.
+  // In the log of a custom state machine, which has no state version, the same bytes could be a
+  // client's command.
   const isUpkeep = (entry: Entry) =>
     stateVersion > 1 && (hasLeaderCommand(entry) || clusterVersionSetBy(entry) > 0);
   const isOwn = (entry: StoredEntry) =>
@@ -63,7 +68,10 @@ function holdsOwnEntriesOnly(
     entries.every(isOwn);
 }
 
-/** Whether a leader has proposed the entry by itself, such as its version or its quota. */
+/**
+ * Whether the entry holds a command that leaders propose on their own, such as for the cluster
+ * version or the quota.
+ */
 function hasLeaderCommand({ kind, payload }: Entry): boolean {
   try {
     return kind === "command" && isLeaderCommand(decodeCommand(payload));

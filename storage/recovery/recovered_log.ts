@@ -11,7 +11,7 @@ import {
 import { ScannedEntries } from "../wal/scanned_entries.ts";
 import type { EntryRun } from "../wal/segment_scan.ts";
 
-/** The log that was read so far. */
+/** The log as it is assembled from the segments, one after another, during recovery. */
 export class RecoveredLog {
   #base: LogPosition;
   readonly #entries = new ScannedEntries();
@@ -50,7 +50,7 @@ export class RecoveredLog {
   /**
    * Adds contiguous entries; they replace those from their first index on.
    *
-   * @returns Why it does not fit, or null if it does.
+   * @returns The reason why the entries do not fit onto the log, or null if they were added.
    */
   add(run: EntryRun): string | null {
     const previousIndex = indexBefore(run.entries.get(0)!.index);
@@ -59,8 +59,8 @@ export class RecoveredLog {
     }
     if (previousIndex < this.#base.index) {
       if (run.previousTerm === null) return "Corrupt entries precede the start of the log";
-      // These entries replaced others whose segments were removed since. They have no gap
-      // themselves.
+      // These entries overwrote entries in segments that have since been removed. They are
+      // contiguous themselves, so the log starts with them.
       this.#base = { index: previousIndex, term: run.previousTerm };
     } else if (run.previousTerm !== null && this.termAt(previousIndex) !== run.previousTerm) {
       return "Its entries do not match the term of the preceding entry";
@@ -69,12 +69,14 @@ export class RecoveredLog {
     return null;
   }
 
-  /** Puts repaired copies in the place of corrupt entries. */
+  /**
+   * Replaces corrupt entries with the intact copies from repair records, matched by index and term.
+   */
   repair(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const at = entry.index - this.#base.index - 1;
       const held = this.#entries.get(at);
-      // Otherwise the entry was replaced or compacted after its repair.
+      // If there is no such corrupt entry, it was overwritten or compacted after its repair.
       const isMeant = held !== undefined && isCorrupt(held) && held.term === entry.term;
       if (isMeant) this.#entries.set(at, entry);
     }

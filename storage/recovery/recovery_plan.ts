@@ -28,40 +28,38 @@ import type { StoredSnapshot } from "../snapshot/snapshot_store.ts";
 import type { SnapshotHeader } from "../snapshot/snapshot_header.ts";
 import type { FoundSnapshot } from "../snapshot/find_snapshots.ts";
 
-/** The files of a directory. */
+/** The segments and snapshots that were found in a data directory. */
 export interface FoundFiles {
-  /** In sequence. */
+  /** Ordered by sequence number. */
   readonly segments: readonly FoundSegment[];
   /** Newest first. */
   readonly snapshots: readonly FoundSnapshot[];
 }
 
-/** A segment that is used, and its repair. */
+/** A segment that stays part of the log, and what recovery must do to it. */
 export interface PlannedSegment {
-  /** Its file name. */
   readonly name: string;
-  /** The content. */
   readonly scan: SegmentScan;
   /**
-   * The repair: none, truncate a torn write, seal the segment, or truncate its last batch, which
-   * the next segment repeats, and seal it.
+   * `keep`: nothing. `truncate`: remove a torn write at its end. `seal`: also add the missing seal
+   * record. `drop_last_batch`: remove its last batch, which the next segment repeats, and seal it.
    */
   readonly action: "keep" | "truncate" | "seal" | "drop_last_batch";
 }
 
-/** The repairs, and the state that the store starts with. */
+/** The repairs that opening a data directory needs, and the state that the store then starts with. */
 export interface RecoveryPlan {
-  /** At least one, in sequence; the last takes the next batches. */
+  /** At least one segment, ordered by sequence number. New batches are appended after the last. */
   readonly segments: readonly PlannedSegment[];
-  /** Names of segments that a later one made void. */
+  /** Names of segments to delete, because a later segment starts a new log after a snapshot. */
   readonly obsolete: readonly string[];
-  /** Names of damaged snapshots. */
+  /** Names of corrupt snapshot files, which are renamed and not used. */
   readonly quarantined: readonly string[];
-  /** The other snapshots, newest first. */
+  /** The snapshots to keep, newest first. The node starts from the first. */
   readonly snapshots: readonly StoredSnapshot[];
   /** Whether the newest snapshot replaces the log. */
   readonly replacesLog: boolean;
-  /** The log of all segments. */
+  /** The entries of all segments, assembled into one log. */
   readonly log: RecoveredLog;
   /** The last durable term and vote. */
   readonly hardState: HardState;
@@ -70,8 +68,8 @@ export interface RecoveryPlan {
 /**
  * Plans the recovery; null if the directory holds no log and no snapshot.
  *
- * @param owner Its path, and the node that opens it.
- * @throws {CorruptLogError} if no crash explains what was found and no other node can replace it
+ * @param owner The path of the directory, and the identity of the node that opens it.
+ * @throws {CorruptLogError} if there is corruption that no crash explains and peers cannot repair
  * @throws {LostLogError} if the end of the log or the last vote may be missing
  * @throws {IdentityMismatchError} if it belongs to another node
  * @throws {DirectoryUnusableError} if another state machine wrote its snapshot
@@ -103,7 +101,10 @@ export function planRecovery(
   };
 }
 
-/** Checks version and owner first: files of a later release or another node are not damage. */
+/**
+ * Checks the format version and the owner in each file header. This comes first, so that files of a
+ * later release or of another node are not reported as corrupt.
+ */
 function checkHeaders(found: FoundFiles, identity: NodeIdentity): void {
   const headers = [
     ...found.segments.map(({ name, reading }) => ({ name, header: reading })),
@@ -126,7 +127,10 @@ function checkHeaders(found: FoundFiles, identity: NodeIdentity): void {
   }
 }
 
-/** Refuses a state that this program does not know: it would misread the log, too. */
+/**
+ * Throws if a snapshot holds the state of a later release or of a different state machine, because
+ * this program would misread the log, too.
+ */
 function checkStateFormats({ snapshots }: FoundFiles, path: string): void {
   for (const { name, refusal } of snapshots) {
     if (!(refusal instanceof UnknownFormatError)) continue;
@@ -176,7 +180,10 @@ function requireScan({ name, sequence, reading }: FoundSegment): SegmentScan {
   throw new CorruptLogError({ file: name, offsetBytes: null, reason });
 }
 
-/** Compares the end of a segment with the start that the next one names. */
+/**
+ * Tells where the next segment starts according to its header: at the end of the scanned segment
+ * (`continues`), at the start of its last batch (`repeats`), or elsewhere (`disconnected`).
+ */
 function startOfNext(
   next: FoundSegment,
   scan: SegmentScan,
@@ -255,7 +262,10 @@ function headerOf({ header, index }: FoundSnapshot): SnapshotHeader | null {
   return header.fields.meta.last.index === index ? header.fields : null;
 }
 
-/** A snapshot older than the one in use is kept unread, unless its header is damaged. */
+/**
+ * Describes a snapshot file to keep, from its header alone; null if the header is corrupt. The
+ * content of a snapshot that is older than the one in use is not checked.
+ */
 function keptFrom(snapshot: FoundSnapshot): StoredSnapshot | null {
   const header = headerOf(snapshot);
   if (header === null || snapshot.header.kind !== "header") return null;

@@ -1,34 +1,35 @@
-// Decision tables for recovery. Only what a crash explains is repaired; other damage is refused and
-// left as it is.
+// Decision tables for recovery. A start repairs what a crash explains. It refuses other corruption,
+// unless peers or an older snapshot can make up for it, and then leaves the files as they are.
 
 import { invariant } from "@raftkv/core";
 
-/** Facts about a segment. */
+/** What the scan found out about a segment: the input of `SEGMENT_TABLE`. */
 export interface SegmentFacts {
   /**
-   * `clean`: it ends with a complete batch. `torn`: it ends with an interrupted write. `corrupt`:
-   * no crash explains its bytes.
+   * How the segment ends. `clean`: with a complete batch. `torn`: with an interrupted write.
+   * `corrupt`: with invalid bytes that no crash explains.
    */
   readonly tail: "clean" | "torn" | "corrupt";
-  /** Whether a seal says that another segment follows. */
+  /** Whether the segment ends with a seal record, which says that another segment follows. */
   readonly isSealed: boolean;
   /**
-   * `none`: it is the last. `continues`: the next one starts at its end. `repeats`: the next one
-   * starts with its last batch. `disconnected`: the next one is out of sequence or starts
-   * elsewhere.
+   * How the next segment relates to this one. `none`: there is no next segment. `continues`: it
+   * starts at the end of this one. `repeats`: it starts with a copy of this one's last batch.
+   * `disconnected`: it has the wrong sequence number or starts elsewhere.
    */
   readonly next: "none" | "continues" | "repeats" | "disconnected";
-  /** `unknown`: the last term and vote may have been in damaged bytes. */
+  /**
+   * Whether the last term and vote could be read; `unknown` if they may have been in corrupt bytes.
+   */
   readonly vote: "known" | "unknown";
 }
 
-/** A refusal to open the directory. */
+/** The decision of recovery not to open the data directory. */
 export interface Refusal {
-  /** The kind of operation. */
   readonly action: "refuse";
   /**
-   * `damaged`: the files contradict each other. `lost`: the end of the log or the last vote may be
-   * missing.
+   * Which error to throw. `damaged` (`CorruptLogError`): the files contradict each other. `lost`
+   * (`LostLogError`): the end of the log or the last vote may be missing.
    */
   readonly as: "damaged" | "lost";
   /** The reason, as a sentence. */
@@ -36,29 +37,32 @@ export interface Refusal {
 }
 
 /**
- * `keep` leaves the segment as it is. `truncate` removes a torn write at its end. `seal` does the
- * same and adds the missing seal. `drop_last_batch` truncates the batch that the next segment
- * repeats, and seals. Corrupt entries before a later batch are identified, and peers supply them.
+ * What recovery does with a segment. `keep` leaves the segment as it is. `truncate` removes a torn
+ * write at its end. `seal` does the same and adds the missing seal. `drop_last_batch` truncates the
+ * batch that the next segment repeats, and seals. Corrupt entries before a later batch are
+ * identified, and peers supply them.
  */
 export type SegmentDecision =
   | { readonly action: "keep" | "truncate" | "seal" | "drop_last_batch" }
   | Refusal;
 
-/** A row applies if all its fields equal the facts. */
+/**
+ * A row of a decision table. It applies if every field of `when` equals that of the observed facts.
+ */
 export interface Row<Facts, Decision> {
-  /** Facts that the row needs. */
+  /** The conditions of the row; a field that is left out matches any value. */
   readonly when: Partial<Facts>;
-  /** The decision. */
   readonly decision: Decision;
 }
 
 /**
- * Decisions about segments. They follow from the order of a rotation: the next segment is durable
- * before this one is sealed, and takes batches only after the seal is durable.
+ * The table that decides what recovery does with each segment. The rows follow from the order of a
+ * rotation: the next segment is durable before the previous one is sealed, and receives batches
+ * only after the seal is durable.
  *
  * A torn write at the end of the last segment is the one undecidable case: a synced last batch that
- * rotted afterwards looks the same. It is truncated. After a power cut of the whole cluster several
- * nodes have torn writes, and if they were refused, no leader could be elected.
+ * was corrupted afterwards looks the same. It is truncated. After a power cut of the whole cluster
+ * several nodes have torn writes, and if they were refused, no leader could be elected.
  */
 export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentDecision>[] = [
   {
@@ -152,26 +156,29 @@ export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentDecision>[] = [
   },
 ];
 
-/** Facts about a snapshot. */
+/** What recovery found out about a snapshot file: the input of `SNAPSHOT_TABLE`. */
 export interface SnapshotFacts {
   /**
-   * `sound`: its digest matches. `damaged`: only its header is readable. `unreadable`: its header
-   * is not. `unloadable`: its digest matches, and the state machine refuses it.
+   * State of the file. `sound`: its digest matches. `damaged`: its header is readable, but its
+   * content is corrupt. `unreadable`: its header is corrupt. `unloadable`: its digest matches, but
+   * the state machine rejects it.
    */
   readonly content: "sound" | "damaged" | "unreadable" | "unloadable";
   /**
-   * `within`: the log holds its last entry or begins right after it. `below`: the log begins later.
-   * `outside`: the log ends earlier or holds another entry there.
+   * Where the snapshot's last entry lies relative to the log. `within`: the log holds that entry or
+   * begins right after it. `below`: the log begins later. `outside`: the log ends earlier, or holds
+   * a different entry at that index.
    */
   readonly place: "within" | "below" | "outside";
-  /** Whether the log held its last entry when it was saved. */
+  /** Whether the log held the snapshot's last entry when the snapshot was saved. */
   readonly logReached: boolean;
 }
 
 /**
- * `use` takes the snapshot. `replace` takes it instead of the log. `skip` renames it and tries an
- * older one. `pass` leaves it and tries an older one. If none is used and the log does not begin at
- * its first entry, the node keeps log and vote, and waits for a snapshot from the leader.
+ * What recovery does with a snapshot. `use` starts from it. `replace` starts from it and discards
+ * the log. `skip` renames it as corrupt and tries an older one. `pass` leaves it in place and tries
+ * an older one. If no snapshot is used and the log does not begin at index 1, the node keeps its
+ * log and vote, and waits for a snapshot from the leader.
  */
 export type SnapshotDecision =
   | { readonly action: "use" | "replace" | "skip" | "pass" }
@@ -179,7 +186,7 @@ export type SnapshotDecision =
 
 const LOST_ENTRIES = "The log has lost entries that this snapshot covers";
 
-/** Decisions about snapshots, newest first, until one is used. */
+/** The table that decides what recovery does with each snapshot, newest first, until one is used. */
 export const SNAPSHOT_TABLE: readonly Row<SnapshotFacts, SnapshotDecision>[] = [
   {
     when: { content: "unreadable" },
@@ -238,7 +245,7 @@ export const SNAPSHOT_TABLE: readonly Row<SnapshotFacts, SnapshotDecision>[] = [
   },
 ];
 
-/** Returns the decision of the one row that applies. */
+/** Looks up `facts` in a decision table, and returns the decision of the only row that matches. */
 export function decide<Facts extends object, Decision>(
   table: readonly Row<Facts, Decision>[],
   facts: Facts,

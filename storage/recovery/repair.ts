@@ -26,9 +26,9 @@ import { closeOnFailure, type Directory, type File, NoSpaceError } from "../vfs/
 export interface OpenedDirectory {
   /** Segments before the active one, in sequence. */
   readonly sealed: readonly SegmentFile[];
-  /** The segment that takes the next batches. */
+  /** The segment to which new batches are appended. */
   readonly active: ActiveSegment;
-  /** The version of the state in its header. */
+  /** The state machine version in the header of the active segment. */
   readonly stateVersion?: number | undefined;
   /** Terms of the stored entries. */
   readonly terms: TermIndex;
@@ -36,9 +36,9 @@ export interface OpenedDirectory {
   readonly hardState: HardState;
   /** The stored snapshots. */
   readonly snapshots: SnapshotStore;
-  /** The state for the replica. */
+  /** The term, vote, snapshot and log that the replica starts with. */
   readonly recovered: DurableState;
-  /** Whether the log is still to be reset to the newest snapshot. */
+  /** Whether the caller must still replace the log with an empty one after the newest snapshot. */
   readonly replacesLog: boolean;
 }
 
@@ -75,7 +75,8 @@ export async function repairLog(
   directory: Directory,
   { plan, segmentBytesMax }: { readonly plan: RecoveryPlan; readonly segmentBytesMax: number },
 ): Promise<OpenedDirectory> {
-  // The last process may have been killed before its sync, so names may not be durable yet.
+  // The previous process may have been killed before it synced the directory, so file names may not
+  // be durable yet.
   await directory.sync();
   for (const name of plan.quarantined) await directory.rename(name, name + QUARANTINE_SUFFIX);
   const older = plan.segments.slice(0, -1);
@@ -98,7 +99,10 @@ export async function repairLog(
   return { sealed, active, stateVersion, ...recoveredStateOf(plan, snapshots), snapshots };
 }
 
-/** Copying this much takes no longer than creating a segment. */
+/**
+ * At a start, the newest segment is copied whole if at most this many bytes precede its last batch.
+ * Copying this much takes no longer than creating a segment.
+ */
 const COPIED_BYTES_MAX = 262_144;
 
 /** Removes files that a crash left unfinished. */
@@ -111,7 +115,7 @@ export async function removeUnfinished(
   }
 }
 
-/** Names of files until they are complete. */
+/** The temporary names of files that are still being written. A start removes such files. */
 export const UNFINISHED_NAMES: readonly string[] = [
   UNFINISHED_SEGMENT_NAME,
   SAVING_SNAPSHOT_NAME,
@@ -140,8 +144,8 @@ async function repairSegment(
 }
 
 /**
- * Writes the seal before the newest segment again, unless a later batch proves it durable: the last
- * process may have ended because the sync of the seal failed.
+ * Rewrites the seal of the second newest segment, unless a later batch proves that the seal is
+ * durable. The previous process may have exited because the sync of that seal failed.
  */
 async function resealPrevious(
   directory: Directory,
@@ -155,8 +159,8 @@ async function resealPrevious(
 }
 
 /**
- * Rewrites the end of the newest segment to a new file. Without space for that, the old file is
- * used until the next batch, if all in it is known to be durable.
+ * Rewrites the end of the newest segment to a new file. If the disk is too full for that, and all
+ * records in the old file are known to be durable, the old file is used until the next batch.
  */
 async function rewriteNewest(
   directory: Directory,
@@ -173,7 +177,7 @@ async function rewriteNewest(
     const file = await directory.open(name, "write");
     await closeOnFailure(file, () => file.syncData());
     const { salt, startBytes, header: { sequence, previous } } = scan;
-    // Nothing proves the empty batch itself durable, so the next segment continues before it.
+    // The final empty batch itself may not be durable, so the next segment continues before it.
     const end = scan.lastBatch?.begin ?? scan.end;
     const active = { name, sequence, previous, file, salt, startBytes, end, isInherited: true };
     return { active, isSplit: false };
@@ -181,8 +185,8 @@ async function rewriteNewest(
 }
 
 /**
- * Seals a segment. On a full disk the seal is left to the next start: a node that cannot start
- * could not free space.
+ * Appends the seal record to a segment. On a full disk this is left to the next start instead of
+ * failing, because a node that cannot start could not free any space.
  */
 async function writeSeal(
   file: File,

@@ -5,8 +5,8 @@
 // process may have met such a failure, or may have been killed before its sync. Each batch proves
 // that those before it were synced. Nothing proves that for the last one, so it is written again,
 // to a new file. A marker written on failure could itself be lost, and a copy of the whole segment
-// may not fit on a full disk. The copy does not heal a segment in which more batches follow a failed
-// sync: peers repair that damage when it shows.
+// may not fit on a full disk. The copy does not help a segment in which more batches follow a
+// failed sync: peers repair that corruption once it appears.
 //
 // See Rebello et al., 2020: https://www.usenix.org/conference/atc20/presentation/rebello
 
@@ -26,18 +26,23 @@ import { type ActiveSegment, writeSegment } from "../wal/segment_files.ts";
 import type { LastBatch, SegmentScan } from "../wal/segment_scan.ts";
 import type { Directory } from "../vfs/vfs.ts";
 
-/** The newest segment after the rewrite. */
+/** The result of rewriting the end of the log to a new file at a start. */
 export interface RewrittenTail {
-  /** The segment that takes the next batches. */
+  /** The segment to which new batches are appended. */
   readonly active: ActiveSegment;
-  /** Whether the old segment stays before it, without its last batch. */
+  /**
+   * True if only the last batch was moved to a new segment, so that the old segment stays in the
+   * log without that batch. False if the active segment has the old segment's name.
+   */
   readonly isSplit: boolean;
 }
 
 /**
- * Copies the newest segment, or only its last batch to a new segment if much precedes it.
+ * Rewrites the end of the log to a new file, so that it is certainly durable. Copies the whole
+ * newest segment, or moves only its last batch to a new segment if the segment is large.
  *
- * @param options `hardState`: the last durable one; `copiedBytesMax`: most bytes to copy before the last batch.
+ * @param options `hardState` is the last durable term and vote. The segment counts as large if more
+ *   than `copiedBytesMax` bytes precede its last batch.
  * @throws {NoSpaceError} if the disk is full; the log is unchanged then
  */
 export async function rewriteTail(
@@ -51,13 +56,13 @@ export async function rewriteTail(
   const { name, scan } = segment;
   const { lastBatch, startBytes, corruptRanges } = scan;
   const isFarIn = lastBatch !== null && lastBatch.begin.offsetBytes - startBytes > copiedBytesMax;
-  // Corrupt entries are identified by the records after them, so these stay together.
+  // Corrupt entries are identified by the records after them, so a segment with any is not split.
   const isSplit = isFarIn && corruptRanges.length === 0;
   const fromBytes = isSplit ? lastBatch.begin.offsetBytes : 0;
   const bytes = new Uint8Array(scan.end.offsetBytes - fromBytes);
   const file = await directory.open(name, "write");
   try {
-    // Zeros after the last batch may take the space that is missing.
+    // Free the preallocated zeros after the last batch, since the copy may need their space.
     if (await file.sizeBytes() > scan.end.offsetBytes) await file.truncate(scan.end.offsetBytes);
     await file.readAt(fromBytes, bytes);
   } finally {

@@ -10,20 +10,25 @@ import { loadSnapshot } from "./load_snapshot.ts";
 import { parseSnapshotHeader, type SnapshotHeader, snapshotIndexOf } from "./snapshot_header.ts";
 import { type Directory, type File, readStart } from "../vfs/vfs.ts";
 
-/** A snapshot file. */
+/** A snapshot file that was found in the data directory, and the result of checking it. */
 export interface FoundSnapshot {
-  /** Its file name. */
   readonly name: string;
-  /** Index in its name. */
+  /** The index of the snapshot's last entry according to the file name. */
   readonly index: LogIndex;
   readonly header: ParsedHeader<SnapshotHeader>;
-  /** Whether size and digest match; unchecked if a newer snapshot is sound, unless all are read. */
+  /**
+   * `sound` if size and digest match the header, otherwise `damaged`. `unchecked` if the content
+   * was not read, because a newer snapshot is intact and `readsAll` was not set.
+   */
   readonly content: "sound" | "damaged" | "unchecked";
-  /** The reason why the state machine refused a content whose digest matches. */
+  /** The error with which the state machine rejected the snapshot, although its digest matches. */
   readonly refusal?: DecodeError;
 }
 
-/** Reads the snapshots among `names`, newest first, until one is sound, or all of them. */
+/**
+ * Lists the snapshots among `names`, newest first. It checks their digests until it finds an intact
+ * one, or all of them with `readsAll`.
+ */
 export async function findSnapshots(
   directory: Directory,
   { names, meter, readsAll = false }: {
@@ -51,7 +56,10 @@ export async function findSnapshots(
   return found;
 }
 
-/** Passes a sound snapshot to a restorer. Returns it with the refusal, if there is one. */
+/**
+ * Loads an intact snapshot into a restorer. Returns `found`, with `refusal` set if the restorer
+ * rejected the content.
+ */
 export async function tryLoading(
   directory: Directory,
   { found, restorer }: { readonly found: FoundSnapshot; readonly restorer: StateRestorer },

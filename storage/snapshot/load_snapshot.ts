@@ -4,10 +4,13 @@ import { DecodeError } from "@raftkv/core/codec";
 import type { StateRestorer } from "@raftkv/core/replica";
 import type { Directory, File } from "../vfs/vfs.ts";
 
-/** The bytes that are decoded between two pauses. They take a few milliseconds. */
+/** How many bytes of a snapshot are decoded between two pauses. That takes a few milliseconds. */
 export const LOADED_BYTES = 262_144;
 
-/** Loads a file whose digest matches. Returns the restorer's refusal, or null. */
+/**
+ * Feeds the state in a snapshot file to a restorer; the caller has checked the digest. Returns the
+ * `DecodeError` if the restorer rejects the state, otherwise null.
+ */
 export async function loadSnapshot(
   directory: Directory,
   { name, headerBytes, restorer, pause }: {
@@ -38,7 +41,7 @@ export async function loadSnapshot(
   }
 }
 
-/** Reads into new memory, since a restorer may keep its slices. */
+/** Reads the next slice of a snapshot into a new buffer, since a restorer may keep its slices. */
 async function readSlice(file: File, offsetBytes: number): Promise<Uint8Array> {
   const slice = new Uint8Array(LOADED_BYTES);
   return slice.subarray(0, await file.readAt(offsetBytes, slice));

@@ -26,11 +26,11 @@ import type { NodeIdentity } from "../identity.ts";
 
 /** Header of a snapshot file. */
 export interface SnapshotHeader {
-  /** The node that it belongs to. */
   readonly identity: NodeIdentity;
   /**
-   * Whether the log held the snapshot's last entry durably when the file got its name. If so, a log
-   * without that entry has lost it. If not, the snapshot replaces the log.
+   * Whether the log durably held the snapshot's last entry when the snapshot file was published. It
+   * matters if recovery finds a log without that entry: if true, the log has lost entries; if
+   * false, the snapshot replaces the log.
    */
   readonly logReaches: boolean;
   /** Position, members, size and digest of the state. */
@@ -42,19 +42,19 @@ export function snapshotName(index: LogIndex): string {
   return `snapshot-${String(index).padStart(INDEX_DIGITS, "0")}.bin`;
 }
 
-/** Returns the index in a snapshot's name, or null if it is no such name. */
+/** Returns the log index in a snapshot's file name, or null if `name` is not that of a snapshot. */
 export function snapshotIndexOf(name: string): LogIndex | null {
   const match = /^snapshot-(\d{16})\.bin$/.exec(name);
   return match === null ? null : Number(match[1]) as LogIndex;
 }
 
-/** Name of a snapshot while this node saves it. */
+/** Temporary file name of a snapshot while this node saves it. */
 export const SAVING_SNAPSHOT_NAME = "snapshot.saving";
 
-/** Name of a snapshot while this node receives it. */
+/** Temporary file name of a snapshot while this node receives it from a peer. */
 export const STAGED_SNAPSHOT_NAME = "snapshot.staged";
 
-/** Suffix of a damaged snapshot, which is kept for inspection. */
+/** Suffix added to the file name of a corrupt snapshot, which is kept for inspection. */
 export const QUARANTINE_SUFFIX = ".damaged";
 
 /** Encodes the header of a snapshot. */

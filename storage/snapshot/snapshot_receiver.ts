@@ -8,23 +8,26 @@ import { SnapshotWriter } from "./snapshot_writer.ts";
 import { STAGED_SNAPSHOT_NAME } from "./snapshot_header.ts";
 import { type Directory, NoSpaceError } from "../vfs/vfs.ts";
 
-/** Stores at most one incomplete snapshot. Its methods are called one at a time. */
+/**
+ * Writes the chunks of an incoming snapshot to a temporary file, for one snapshot at a time. Its
+ * methods must be called one at a time.
+ */
 export class SnapshotReceiver {
   readonly #directory: Directory;
   readonly #identity: NodeIdentity;
   #received: { readonly meta: SnapshotMeta; readonly writer: SnapshotWriter } | null = null;
-  /** The last snapshot that arrived whole, with other bytes than its digest names. */
+  /** The last snapshot that arrived completely but did not match its digest. */
   #damaged: SnapshotMeta | null = null;
 
-  /** Starts without a snapshot. */
   constructor(directory: Directory, identity: NodeIdentity) {
     this.#directory = directory;
     this.#identity = identity;
   }
 
   /**
-   * Stores a chunk. One at offset 0 starts again. One that leaves a gap, passes the end or belongs
-   * to another snapshot is ignored. Of one that overlaps, the new part is stored.
+   * Stores a chunk. A chunk at offset 0 restarts the transfer. A chunk that leaves a gap, runs past
+   * the end or belongs to another snapshot is ignored. If a chunk overlaps stored bytes, only its
+   * new part is stored.
    *
    * @returns The offset of the next byte that is needed.
    * @throws {StorageFullError} if the disk is full; the received part is deleted then
@@ -50,9 +53,11 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Returns the file if it is complete and matches `meta`; otherwise deletes it and returns null.
+   * Ends the transfer. Returns the writer of the received file if the file is complete and matches
+   * `meta`; otherwise deletes the file and returns null.
    *
-   * @throws {DecodeError} if it has arrived damaged twice in a row, so that its sender's file is damaged
+   * @throws {DecodeError} if the same snapshot has arrived with a wrong digest twice in a row,
+   *   which means that the sender's file is corrupt
    */
   async complete(meta: SnapshotMeta): Promise<SnapshotWriter | null> {
     const received = this.#received;
@@ -93,7 +98,7 @@ export class SnapshotReceiver {
   }
 }
 
-/** Whether position, size and digest are equal. */
+/** Whether two snapshots have the same last index and term, size and digest. */
 export function isSameSnapshot(a: SnapshotMeta, b: SnapshotMeta): boolean {
   return a.last.index === b.last.index && a.last.term === b.last.term &&
     a.digest === b.digest && a.sizeBytes === b.sizeBytes;

@@ -1,4 +1,4 @@
-// The two newest snapshots of a directory. If one file is damaged, the other and the log still hold
+// The two newest snapshots of a directory. If one file is corrupt, the other and the log still hold
 // the state.
 
 import type { LogIndex, SnapshotMeta } from "@raftkv/core/raft";
@@ -8,7 +8,7 @@ import type { SnapshotWriter } from "./snapshot_writer.ts";
 import { snapshotName } from "./snapshot_header.ts";
 import type { Directory } from "../vfs/vfs.ts";
 
-/** A stored snapshot. */
+/** A complete snapshot file that the store keeps. */
 export interface StoredSnapshot {
   /** Position, members, size and digest of the state. */
   readonly meta: SnapshotMeta;
@@ -25,9 +25,7 @@ export class SnapshotStore {
   #isOlderRemoved = false;
 
   /**
-   * Starts with the snapshots of the directory.
-   *
-   * @param kept The snapshots found when the directory was opened.
+   * Creates the store for the snapshots in `kept`, which were found when the directory was opened.
    */
   constructor(directory: Directory, kept: readonly StoredSnapshot[]) {
     this.#directory = directory;
@@ -40,9 +38,10 @@ export class SnapshotStore {
   }
 
   /**
-   * Last index that the log does not need: that of the older of two snapshots, from which the log
-   * rebuilds the newer one. With one snapshot the whole log is needed, unless the older one was
-   * removed to free space.
+   * The index up to which the log may be compacted. It is the last index of the older of the two
+   * snapshots, so that this snapshot and the log can rebuild the newer one. With only one snapshot
+   * it is 0, unless `removeOlder` was called to free space: then it is the last index of that
+   * snapshot.
    */
   get compactableIndex(): LogIndex {
     const needed = this.#kept[KEPT_COUNT - 1] ?? (this.#isOlderRemoved ? this.#kept[0] : undefined);
@@ -50,9 +49,10 @@ export class SnapshotStore {
   }
 
   /**
-   * Publishes a snapshot durably, and removes all but the newest two.
+   * Makes a written snapshot durable under its final name, and removes all but the newest two.
    *
-   * @param options Without `isGradual`, they are freed at once, which delays other syncs.
+   * @param options With `isGradual` false, the blocks of removed snapshots are freed at once, which
+   *   delays other syncs.
    */
   publish(
     writer: SnapshotWriter,
@@ -75,8 +75,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Removes all but the newest snapshot to free space; the log that it covers is then not needed.
-   * Returns whether there was another.
+   * Removes all but the newest snapshot to free space. The log that the newest one covers may then
+   * be compacted. Returns whether a snapshot was removed.
    */
   removeOlder(): Promise<boolean> {
     return this.#mutex.runExclusive(async () => {
@@ -117,7 +117,7 @@ export class SnapshotStore {
       throw error;
     }
     if (readBytes < wantedBytes) {
-      // Or while it was being read.
+      // The snapshot may also have been removed, and so truncated, while it was being read.
       if (this.#find(index) === null) return null;
       throw new CorruptLogError({ file: name, offsetBytes: null, reason: "The file ends early" });
     }

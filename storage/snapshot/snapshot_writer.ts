@@ -6,7 +6,7 @@ import type { NodeIdentity } from "../identity.ts";
 import { encodeSnapshotHeader, snapshotName } from "./snapshot_header.ts";
 import type { Directory, File } from "../vfs/vfs.ts";
 
-/** A snapshot file under its temporary name. */
+/** Writes one snapshot to a temporary file, and renames the file when it is complete. */
 export class SnapshotWriter {
   readonly #directory: Directory;
   readonly #name: string;
@@ -29,7 +29,7 @@ export class SnapshotWriter {
     this.headerBytes = this.#header(DIGEST_PLACEHOLDER, false).length;
   }
 
-  /** Creates the file, in place of another of this name. */
+  /** Creates the temporary file, replacing any file of the same name. */
   static async create(
     directory: Directory,
     options: SnapshotWriterOptions,
@@ -59,7 +59,10 @@ export class SnapshotWriter {
     this.#sizeBytes += bytes.length;
   }
 
-  /** Syncs after each `SYNC_BYTES`. One sync of everything would delay those of the log. */
+  /**
+   * Syncs if at least `SYNC_BYTES` are unsynced. A single sync of the whole snapshot at its end
+   * would delay the syncs of the log.
+   */
   async syncSometimes(): Promise<void> {
     if (this.unsyncedBytes >= SYNC_BYTES) await this.sync();
   }
@@ -94,7 +97,7 @@ export class SnapshotWriter {
     await this.#directory.remove(this.#name);
   }
 
-  /** Closes the file; the next start removes it. */
+  /** Closes the file. If it was not published, the next start removes it. */
   close(): void {
     if (this.#isOpen) this.#file.close();
     this.#isOpen = false;
@@ -106,9 +109,8 @@ export class SnapshotWriter {
   }
 }
 
-/** Options of a snapshot file. */
 export interface SnapshotWriterOptions {
-  /** Its temporary name. */
+  /** The temporary name of the snapshot file. */
   readonly name: string;
   /** The node that writes it. */
   readonly identity: NodeIdentity;
@@ -116,8 +118,11 @@ export interface SnapshotWriterOptions {
   readonly point: SnapshotPoint;
 }
 
-/** Stands for the digest until it is known; the header keeps its length. */
+/** Takes the place of the digest until that is known, so that the header has its final length. */
 const DIGEST_PLACEHOLDER = "0".repeat(64);
 
-/** Bytes between two syncs of a snapshot or a backup. A sync of the log waits for a running one. */
+/**
+ * How many bytes of a snapshot or a backup are written between two syncs. The amount is small,
+ * because a sync of the log has to wait for a running sync.
+ */
 export const SYNC_BYTES = 524_288;

@@ -17,19 +17,22 @@ import {
   type Term,
 } from "@raftkv/core/raft";
 
-/** A place for one open store at a time. */
+/**
+ * A storage location, such as a directory, in which a contract test opens, crashes and reopens a
+ * store. At most one store is open in it at a time.
+ */
 export interface StorePlace {
-  /** Opens a store on the present content. */
+  /** Opens a store on whatever the location currently holds. */
   open(): Promise<Storage>;
   /** Crashes the open store. */
   crash(): Promise<void>;
-  /** Removes everything; no store is open. */
+  /** Deletes the location and its content. It is called when no store is open. */
   dispose(): Promise<void>;
 }
 
 /** A contract test. */
 export interface StoreCase {
-  /** The rule, as a sentence. */
+  /** The behaviour that the test checks, as a sentence for its title. */
   readonly rule: string;
   /** Runs the test. */
   readonly run: (place: StorePlace) => Promise<void>;
@@ -69,7 +72,9 @@ export function pointOf(index: number, term: number): SnapshotPoint {
   return { last: positionOf(index, term), configuration: CONFIGURATION };
 }
 
-/** Returns the state at `index`: some thousand bytes that differ from those at any other index. */
+/**
+ * Returns a fake state for a snapshot at `index`: a few thousand bytes that differ for each index.
+ */
 export function stateOf(index: number): Uint8Array {
   return Uint8Array.from({ length: 5_000 + index }, (_, i) => (i * 31 + index * 17) % 251);
 }

@@ -313,7 +313,7 @@ async function readAll(store: Storage, meta: SnapshotMeta): Promise<Uint8Array> 
   return Uint8Array.from(bytes);
 }
 
-/** Returns what a leader announces of its snapshot at `index`. */
+/** Returns the metadata that a leader would send with its snapshot at `index`. */
 async function metaOf(index: number, term = 1): Promise<SnapshotMeta> {
   return await new MemoryStore().saveSnapshot(pointOf(index, term), slicesOf(stateOf(index)));
 }

@@ -42,18 +42,18 @@ import { etcdTrailerOf } from "./etcd_trailer.ts";
 
 export type { NodeIdentity } from "../identity.ts";
 
-/** A backup is truncated, changed, or another kind of file. */
+/** A backup file is truncated or corrupt, or is not a backup at all. */
 export class BackupDamagedError extends Error {
   /** Always `BackupDamagedError`. */
   override readonly name = "BackupDamagedError";
   /** Name of the file. */
   readonly file: string;
-  /** Offset up to which it was read. */
+  /** The offset in the file at which reading failed. */
   readonly offsetBytes: number;
-  /** Description of the damage. */
+  /** What is wrong with the file, such as "Its digest does not match". */
   readonly reason: string;
 
-  /** Builds the message. */
+  /** Creates the error, with a message that names the file, the offset and the reason. */
   constructor(
     damage: { readonly file: string; readonly offsetBytes: number; readonly reason: string },
   ) {
@@ -75,13 +75,16 @@ export interface BackupHeader {
   readonly revision: number;
   /** Position of the state in the log, and the members at that time. */
   readonly point: SnapshotPoint;
-  /** Whether the member wrote it without asking a majority, so that it may lack acknowledged writes. */
+  /**
+   * Set if the member wrote the backup without confirming its state with a majority. The backup may
+   * then lack acknowledged writes.
+   */
   readonly isStale?: true;
 }
 
 /** Summary of a complete backup. */
 export interface BackupSummary {
-  /** Its header. */
+  /** The header of the backup: its origin, time and revision. */
   readonly header: BackupHeader;
   /** Size of the state in bytes. */
   readonly sizeBytes: number;
@@ -91,7 +94,10 @@ export interface BackupSummary {
   readonly sha256: string;
 }
 
-/** Encodes a backup piece by piece; `slices` are read on demand. */
+/**
+ * Encodes a backup file as a stream of chunks. `slices`, the bytes of the state, are read on
+ * demand.
+ */
 export function* encodeBackup(
   header: BackupHeader,
   slices: Iterable<Uint8Array>,
@@ -131,8 +137,8 @@ export function* encodeBackup(
 }
 
 /**
- * Reads a backup in pieces of any size. The state is valid only after {@linkcode
- * BackupReader.finish} has returned.
+ * Parses a backup file that arrives in chunks of any size. The state that it passes on can be
+ * trusted only after {@linkcode BackupReader.finish} has returned.
  */
 export class BackupReader {
   readonly #name: string;
@@ -140,12 +146,12 @@ export class BackupReader {
   readonly #hash = createHash("sha256");
   #header: BackupHeader | null = null;
   #summary: Omit<BackupSummary, "sha256"> | null = null;
-  /** Bytes that are not a complete part yet. */
+  /** Received bytes that do not yet form a complete header, length or trailer. */
   #held: Uint8Array = new Uint8Array();
   /** Remaining bytes of the current chunk. */
   #chunkLeft = 0;
   #sizeBytes = 0;
-  /** The bytes that may follow the end, and the number of them that have. */
+  /** The optional etcd trailer that may follow the backup, and how many of its bytes have arrived. */
   #trailer: { readonly bytes: Uint8Array; seenBytes: number } = {
     bytes: new Uint8Array(),
     seenBytes: 0,
@@ -153,10 +159,10 @@ export class BackupReader {
   #offsetBytes = 0;
 
   /**
-   * Starts before the first byte.
+   * Creates a reader that expects the first byte of a backup.
    *
    * @param name Name of the backup in errors.
-   * @param onState Takes the next bytes of the state, valid until it returns.
+   * @param onState Receives the next bytes of the state. They are valid only during the call.
    */
   constructor(name: string, onState: (bytes: Uint8Array) => void) {
     this.#name = name;
@@ -210,7 +216,8 @@ export class BackupReader {
     const wanted = bytes.length < ENVELOPE_BYTES
       ? ENVELOPE_BYTES
       : readU32(bytes, SIZE_OFFSET_BYTES);
-    // For another kind of file there is no size to wait for; the parser below refuses it.
+    // If the magic is wrong, the size field means nothing, so do not wait; the parser below rejects
+    // it.
     const isOurs = startsWithMagic(bytes);
     if (isOurs && bytes.length < wanted && wanted <= HEADER_BYTES_MAX) return 0;
     const header = parseFileHeader(bytes, { magic: MAGIC, readFields, versions: VERSIONS });
@@ -274,11 +281,11 @@ export class BackupReader {
   }
 }
 
-/** Checks the state in a backup, or loads it. */
+/** Receives the state in a backup, to check it or to load it. */
 export interface StateSink {
-  /** Takes the next bytes of the state, valid until it returns. */
+  /** Receives the next bytes of the state. They are valid only during the call. */
   push(bytes: Uint8Array): void;
-  /** Ends the state. */
+  /** Called after the last bytes, once the backup's digest has been verified. */
   finish(): void;
 }
 
@@ -287,13 +294,14 @@ export interface StateSink {
  *
  * @param options `name` is that of the backup in errors.
  * @throws {BackupDamagedError} if it is incomplete, changed, or not a backup
- * @throws the error of the sink, if the backup is whole otherwise
+ * @throws the error that `sink` threw, if the backup file itself is intact
  */
 export async function readBackup(
   pieces: AsyncIterable<Uint8Array>,
   { name, sink }: { readonly name: string; readonly sink: StateSink },
 ): Promise<BackupSummary> {
-  // If the digest does not match, the error of the sink would name the wrong cause.
+  // Hold back an error of the sink until the digest is checked: if the file is corrupt, that error
+  // would name the wrong cause.
   const refusals: unknown[] = [];
   const reader = new BackupReader(name, (bytes) => {
     try {
@@ -329,7 +337,10 @@ function startsWithMagic(bytes: Uint8Array): boolean {
 
 const UNEXPECTED_DATA = "Unexpected data after its end";
 const MAGIC = "RaftKVbk";
-/** A release that cannot show the mark of a stale backup refuses this version. */
+/**
+ * The format version of a backup that is marked as stale. Releases that cannot show that mark
+ * refuse this version.
+ */
 const STALE_VERSION = 2;
 const HISTORY_VERSION = 3;
 const VERSIONS = [FORMAT_VERSION, STALE_VERSION, HISTORY_VERSION];

@@ -1,5 +1,6 @@
 /**
- * Creates the data directory of a member whose new cluster begins with a state.
+ * Creates the data directory for a member of a new cluster that starts from an existing state, such
+ * as a backup.
  *
  * @module
  */
@@ -18,19 +19,19 @@ import { NO_END, segmentName } from "../wal/segment.ts";
 import { SAVING_SNAPSHOT_NAME, snapshotName } from "../snapshot/snapshot_header.ts";
 import { type Directory, LOCK_NAME, lockDirectory, NoSpaceError, type Vfs } from "../vfs/vfs.ts";
 
-/** Initial data of a member. */
+/** The snapshot and log with which a member of a new cluster starts. */
 export interface InitialData {
-  /** The member. */
+  /** The cluster id and node id of the new member. */
   readonly identity: NodeIdentity;
-  /** Position before the log, and the members. */
+  /** The last entry that the snapshot covers, and the members of the new cluster. */
   readonly point: SnapshotPoint;
-  /** Contiguous entries after that position; may be empty. */
+  /** Contiguous log entries that follow the snapshot; may be empty. */
   readonly entries: readonly Entry[];
-  /** Sequence of the first segment; greater than any in the directory. */
+  /** Sequence number of the first log segment; must be greater than any already in the directory. */
   readonly sequence: number;
-  /** The version of the state; the first if not given. */
+  /** The state machine version of the snapshot and the entries; the first version by default. */
   readonly stateVersion?: number;
-  /** Bytes of the state. */
+  /** The encoded state of the snapshot, in slices. */
   readonly slices: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 }
 
@@ -143,7 +144,10 @@ async function appendEntries(
   await file.syncData();
 }
 
-/** The log goes first: without its snapshot it would look damaged. */
+/**
+ * Removes the files that `writeInitialData` wrote. The log is removed first, because without its
+ * snapshot it would look corrupt.
+ */
 async function removeInitialData(
   directory: Directory,
   { point, sequence }: InitialData,

@@ -3,7 +3,7 @@
  * and the result of opening the directory. A dump gives each record.
  *
  * A node may be using the directory. The lock is not tried, because a node that starts at that
- * moment would be refused. A running write looks like a torn one, as after a crash at that moment.
+ * time would be refused. A write in progress looks like a torn one, as it would after a crash.
  *
  * @module
  */
@@ -63,17 +63,20 @@ export {
   type OpenForecast as Outlook,
 } from "./inspection_report.ts";
 
-/** Options of an inspection. */
+/** Options of {@linkcode inspectDirectory} and {@linkcode dumpDirectory}. */
 export interface InspectOptions {
-  /** The file system; that of the machine by default. */
+  /** The file system to use; the real one by default. */
   readonly vfs?: Vfs;
   /** Reports repeatedly how much has been read. */
   readonly onProgress?: (progress: ReadProgress) => void;
-  /** Decodes each snapshot. Without it, a snapshot is sound if its digest matches. */
+  /**
+   * Creates a restorer that checks that a snapshot can be decoded. Without it, a snapshot counts as
+   * intact if its digest matches.
+   */
   readonly verifier?: () => StateRestorer;
 }
 
-/** Number of times that a changing directory is read. */
+/** How often to read a directory at most, if a running node keeps changing it. */
 const ATTEMPTS_MAX = 5;
 
 /**
@@ -94,8 +97,9 @@ export async function inspectDirectory(
 }
 
 /**
- * Reads a directory again while its files change, unless the result is plausible. A running node
- * creates and removes files, which would look like damage.
+ * Calls `look` to read a directory. If that fails or gives an implausible result, and the directory
+ * has changed meanwhile, calls it again. A running node creates and removes files, which would
+ * otherwise look like corruption.
  */
 async function readStable<Seen>(
   directory: Directory,
@@ -118,7 +122,10 @@ async function readStable<Seen>(
   }
 }
 
-/** Returns the identity in the first readable header. */
+/**
+ * Returns the cluster and node that own the files, from the first readable header; null if there is
+ * none.
+ */
 function ownerOf({ segments, snapshots }: FoundFiles): NodeIdentity | null {
   for (const { reading } of segments) {
     if (reading.kind === "scanned") return reading.header.identity;
@@ -181,7 +188,8 @@ async function inspectSnapshots(
     const tried = verifier === undefined
       ? found
       : await tryLoading(directory, { found, restorer: verifier() });
-    // A program with a state machine of its own reads what this verifier does not know.
+    // A snapshot of a custom state machine is not corrupt just because this verifier cannot read
+    // it.
     const isForeign = tried.refusal instanceof UnknownFormatError && tried.refusal.newer === null;
     const snapshot = isForeign ? found : tried;
     const report = snapshotReportOf(snapshot, await sizeOf(directory, found.name));
@@ -194,7 +202,10 @@ async function inspectSnapshots(
   return { snapshots, snapshotReports };
 }
 
-/** Marks damage as repaired if none of its entries is missing from the log. */
+/**
+ * Changes the condition of a corrupt segment to `mended` if the log lacks none of the entries that
+ * were in its corrupt ranges.
+ */
 function markRepaired(
   report: SegmentReport,
   { reading }: FoundSegment,
@@ -210,8 +221,9 @@ function markRepaired(
 }
 
 /**
- * Reads a segment that a node may be writing. It first finds the end of the written part: a single
- * read of the preallocated zeros could miss a batch and meet the next one.
+ * Reads a segment that a running node may be appending to. It first finds where the preallocated
+ * zeros begin, and reads only up to there. A single read could see zeros where a batch is about to
+ * be written, and then the batch after it, which would look like corruption.
  */
 async function readWhole(directory: Directory, name: string): Promise<Uint8Array> {
   const file = await directory.open(name, "read");
@@ -224,7 +236,7 @@ async function readWhole(directory: Directory, name: string): Promise<Uint8Array
   }
 }
 
-/** Returns the offset of the zeros at the end of a file. */
+/** Returns the size of a file without its trailing zeros. */
 async function writtenBytesOf(file: File, sizeBytes: number): Promise<number> {
   const block = new Uint8Array(BLOCK_BYTES);
   for (let end = sizeBytes; end > 0; end -= BLOCK_BYTES) {
@@ -238,7 +250,10 @@ async function writtenBytesOf(file: File, sizeBytes: number): Promise<number> {
 
 const BLOCK_BYTES = 65_536;
 
-/** Drops the payloads: the log may be larger than the memory. */
+/**
+ * Returns a scanned segment without the payloads of its entries, since the whole log may not fit in
+ * memory.
+ */
 function withoutPayloads(reading: SegmentReading): SegmentReading {
   if (reading.kind !== "scanned") return reading;
   const runs = reading.runs.map(({ previousTerm, entries }) => ({
@@ -262,7 +277,7 @@ function forecast(
   },
 ): OpenForecast {
   try {
-    // Without a readable header, every node is refused in the same way.
+    // If no header is readable, the result does not depend on the identity, so use a placeholder.
     const anyone = { clusterId: "?", nodeId: "?" as NodeIdentity["nodeId"] };
     const plan = planRecovery(found, { path, identity: identity ?? anyone });
     if (plan !== null) return forecastFrom(plan);
@@ -313,7 +328,10 @@ function isOther(name: string): boolean {
     (segmentFilesIn([name]).length === 0 && snapshotIndexOf(name) === null);
 }
 
-/** Returns names and sizes of all files, which change when the directory does. */
+/**
+ * Returns the names and sizes of all files as one string, to compare whether a directory has
+ * changed.
+ */
 async function listingOf(directory: Directory): Promise<string> {
   const names = [...await directory.list()].sort();
   const parts: string[] = [];
@@ -325,20 +343,22 @@ async function listingOf(directory: Directory): Promise<string> {
   return parts.join("\n");
 }
 
-/** An item of a dump. */
+/** An item that {@linkcode dumpDirectory} yields: a snapshot, a segment, or a record of a segment. */
 export type DumpItem =
   | { readonly kind: "snapshot"; readonly report: SnapshotReport }
-  /** A segment, before its records. */
+  /** A log segment. Its records follow as further items. */
   | { readonly kind: "segment"; readonly report: SegmentReport }
   | {
     readonly kind: "record";
     /** Name of the segment. */
     readonly name: string;
-    /** Offset of its frame. */
+    /** Offset of the record's frame in the segment. */
     readonly offsetBytes: number;
     /** The record. */
     readonly record: LogRecord;
-    /** Whether its batch is complete; an incomplete one has no effect. */
+    /**
+     * Whether the record's batch is complete. Recovery ignores the records of an incomplete batch.
+     */
     readonly isWhole: boolean;
   };
 

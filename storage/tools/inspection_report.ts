@@ -7,60 +7,69 @@ import type { FoundSegment } from "../wal/segment_files.ts";
 import type { FoundSnapshot } from "../snapshot/find_snapshots.ts";
 
 /**
- * State of a file. `sound`: as it was written. `torn`: it ends with an interrupted or running
- * write. `damaged`: other bytes are wrong. `mended`: damaged, but the lost entries were written
- * again or are not needed. `newer`: a later release wrote it.
+ * The condition of a file. `sound`: intact. `torn`: it ends with an interrupted or running write.
+ * `damaged`: corrupt in another way. `mended`: corrupt, but the lost entries were written again or
+ * are not needed. `newer`: a later release wrote it.
  */
 export type FileState = "sound" | "torn" | "damaged" | "mended" | "newer";
 
-/** A segment of the log. */
+/** What an inspection found in one segment file of the log. */
 export interface SegmentReport {
-  /** Its file name. */
+  /** The name of the segment file. */
   readonly name: string;
   /** Size of the file. */
   readonly sizeBytes: number;
-  /** State of the file. */
+  /** Whether the file is intact, torn, corrupt, repaired or of a later format. */
   readonly condition: FileState;
-  /** Its content; null if its header or first batch is unreadable. */
+  /** A summary of the segment's content; null if its header or first batch is unreadable. */
   readonly content: {
     /** Sequence number, from 1. */
     readonly sequence: number;
-    /** Whether it makes the log before it void. */
+    /**
+     * Whether the segment starts a new log after a snapshot, so that all earlier segments are
+     * obsolete.
+     */
     readonly startsAnew: boolean;
-    /** Position before its first entry. */
+    /** Index and term of the entry right before the segment's first entry. */
     readonly previous: LogPosition;
     /** Position of the last entry in a complete batch. */
     readonly last: LogPosition;
-    /** Last term and vote in it; null if they may be damaged. */
+    /** The last term and vote in the segment; null if they may have been in corrupt bytes. */
     readonly hardState: HardState | null;
     /** Number of entries, including replaced ones. */
     readonly entryCount: number;
-    /** Whether a seal says that another segment follows. */
+    /** Whether the segment ends with a seal record, which says that another segment follows. */
     readonly isSealed: boolean;
     /** Offset after its last complete batch, without the seal. */
     readonly endBytes: number;
   } | null;
-  /** The damage and its location, or null. */
+  /** Where the segment is torn or corrupt, and in what way; null if no such place was found. */
   readonly damage: { readonly offsetBytes: number; readonly reason: string } | null;
 }
 
-/** A snapshot. */
+/** What an inspection found in one snapshot file. */
 export interface SnapshotReport {
-  /** Its file name. */
+  /** The name of the snapshot file. */
   readonly name: string;
   /** Size of the file. */
   readonly sizeBytes: number;
-  /** State of the file; never `torn`, because it gets its name when it is complete. */
+  /**
+   * The condition of the file. It is never `torn`, because a snapshot gets its name only when
+   * complete.
+   */
   readonly condition: FileState;
-  /** Its header; null if it is unreadable. */
+  /** The last entry, members, size and digest from the file's header; null if that is unreadable. */
   readonly meta: SnapshotMeta | null;
-  /** The damage, or null. */
+  /** Why the snapshot is corrupt or cannot be decoded; null if no such reason was found. */
   readonly reason: string | null;
-  /** Whether the verifier has read the whole state. It cannot read that of another state machine. */
+  /**
+   * Whether the `verifier` option decoded the whole state. False for a snapshot of a state machine
+   * that the verifier does not know.
+   */
   readonly isDecoded?: boolean;
 }
 
-/** Result of opening the directory. */
+/** What would happen if a node opened the data directory now. */
 export type OpenForecast =
   /** The directory is empty: a new log would begin. */
   | { readonly kind: "empty" }
@@ -73,33 +82,39 @@ export type OpenForecast =
     readonly base: LogPosition;
     /** Position of the last entry. */
     readonly last: LogPosition;
-    /** Positions of corrupt entries, which the other members supply. */
+    /** Positions of corrupt entries, which the node would have to fetch from other members. */
     readonly lost: readonly LogPosition[];
-    /** Whether the leader must send a snapshot, because none here reaches the log. */
+    /**
+     * Whether the node needs a snapshot from the leader, because its log is compacted and no usable
+     * snapshot covers the entries before it.
+     */
     readonly isStateLost: boolean;
-    /** The snapshot in use. */
+    /** The snapshot that the node would start from; null if there is none. */
     readonly snapshot: SnapshotMeta | null;
-    /** Repairs at the start, one sentence each. */
+    /** The repairs that a start would make, one sentence each. */
     readonly mends: readonly string[];
   }
   /** The directory would be refused and left as it is. */
   | { readonly kind: "refused"; readonly error: Error };
 
-/** A data directory. */
+/** The result of {@linkcode inspectDirectory}: the condition of each file of a data directory. */
 export interface DirectoryReport {
-  /** Its path. */
+  /** The path of the data directory. */
   readonly path: string;
-  /** The node that it belongs to; null if no header is readable. */
+  /** The cluster and node that own the directory; null if no file header is readable. */
   readonly identity: NodeIdentity | null;
-  /** In sequence. */
+  /** The log segments, ordered by sequence number. */
   readonly segments: readonly SegmentReport[];
-  /** Newest first. */
+  /** The snapshots, newest first. */
   readonly snapshots: readonly SnapshotReport[];
-  /** Names of other files, except the lock: unfinished, renamed or unknown ones. */
+  /**
+   * Names of unfinished, renamed or unknown files. The lock, the incarnation, the reserve and the
+   * record of the last applied entry are not listed.
+   */
   readonly otherNames: readonly string[];
-  /** Result of opening it. */
+  /** What would happen if a node opened the directory now. */
   readonly outlook: OpenForecast;
-  /** Whether a file is damaged or the directory would be refused. */
+  /** Whether a file is corrupt or the directory would be refused. */
   readonly isDamaged: boolean;
 }
 

@@ -22,30 +22,35 @@ import { type Directory, lockDirectory, openExisting, type Vfs } from "../vfs/vf
 
 export type { InitialData } from "./create_directory.ts";
 
-/** Options of a recovery. */
+/** Options of {@linkcode recoverAsNewCluster}. */
 export interface RecoverOptions {
   /** Id of the member that the directory must belong to. */
   readonly nodeId: NodeIdentity["nodeId"];
-  /** The file system; that of the machine by default. */
+  /** The file system to use; the real one by default. */
   readonly vfs?: Vfs;
-  /** Checks snapshots, so that the member opens with one that loads. */
+  /**
+   * Creates a restorer that checks snapshots, so that the old member is opened with one that loads.
+   */
   readonly verifier?: () => StateRestorer;
-  /** Reads the state of the member and returns the initial data of the new one. */
+  /**
+   * Given the old member's open store and identity, returns the data that the new member starts
+   * with.
+   */
   readonly rebuild: (
     store: Storage,
     identity: NodeIdentity,
   ) => Promise<Omit<InitialData, "sequence">>;
 }
 
-/** Result of a recovery. */
+/** The result of {@linkcode recoverAsNewCluster}. */
 export interface RecoveredCluster {
-  /** The old member. */
+  /** The cluster id and node id that the directory had before the recovery. */
   readonly before: NodeIdentity;
-  /** The node that it belongs to. */
+  /** The cluster id and node id that the directory has now. */
   readonly after: NodeIdentity;
   /** The snapshot that the new member starts with. */
   readonly snapshot: SnapshotMeta;
-  /** New names of the old files. */
+  /** The names to which the old segments and snapshots were renamed. */
   readonly kept: readonly string[];
 }
 
@@ -55,7 +60,7 @@ export interface RecoveredCluster {
  * @throws {DirectoryUnusableError} if nothing is in it, or it cannot be written
  * @throws {DirectoryInUseError} if another process has it open
  * @throws {IdentityMismatchError} if it belongs to another node, or an earlier recovery was interrupted
- * @throws {CorruptLogError} if it is damaged
+ * @throws {CorruptLogError} if it is corrupt
  * @throws {StorageFullError} if the disk is full; the old files are unchanged then
  */
 export async function recoverAsNewCluster(
@@ -72,8 +77,8 @@ export async function recoverAsNewCluster(
       const expected = { ...before, nodeId };
       throw new IdentityMismatchError({ file: path, expected, found: before });
     }
-    // The lock is held until the new files are complete, so that no other process opens the
-    // directory between.
+    // The store must not release the lock. It is held until the new files are complete, so that no
+    // other process opens the directory in between.
     const borrowed = { release: () => {} };
     const store = await openLocked(directory, borrowed, {
       ...before,

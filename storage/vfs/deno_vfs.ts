@@ -4,7 +4,7 @@
 import { DirectoryUnusableError } from "../errors.ts";
 import { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs.ts";
 
-/** Opens and creates directories; only their owner may read the files. */
+/** The real file system, accessed through Deno. Only the owner may read the files that it creates. */
 export const denoVfs: Vfs = {
   async openDirectory(path: string): Promise<Directory | null> {
     const kind = await withUsableDirectory(path, () => kindOf(path));
@@ -22,12 +22,15 @@ export const denoVfs: Vfs = {
   },
 };
 
-/** Returns bytes of the system's generator, at most 65,536. */
+/** Returns `count` cryptographically random bytes; `count` must be at most 65,536. */
 export function systemRandomBytes(count: number): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(count));
 }
 
-/** A path from the root, or from a drive of Windows. Browsers load this file, so it has no `node:path`. */
+/**
+ * Matches an absolute path on Unix or Windows. `node:path` is not used, because browsers load this
+ * file.
+ */
 const ABSOLUTE = /^(?:[/\\]|[A-Za-z]:)/;
 
 const DIRECTORY_MODE = 0o700;
@@ -65,7 +68,8 @@ class DenoDirectory implements Directory {
   async rename(from: string, to: string): Promise<void> {
     await changeName(() => Deno.rename(join(this.#location, from), join(this.#location, to)));
     if (Deno.build.os !== "windows") return;
-    // The rename is not written through, and the directory cannot be synced: flush the file.
+    // On Windows a rename is not flushed, and a directory cannot be synced, so flush the file
+    // instead.
     await changeName(async () => {
       using file = await this.#openFile(to, { write: true });
       await file.sync();
@@ -73,7 +77,8 @@ class DenoDirectory implements Directory {
   }
 
   async remove(name: string, options?: { readonly isGradual: boolean }): Promise<void> {
-    // Windows removes no open file. A file that cannot be opened is freed at once.
+    // Keep the file open to free it gradually. Windows cannot remove an open file, so there it is
+    // freed at once, as is a file that cannot be opened.
     using file = options?.isGradual === true && Deno.build.os !== "windows"
       ? await this.#openFile(name, { write: true }).catch(() => null)
       : null;
@@ -81,7 +86,7 @@ class DenoDirectory implements Directory {
     if (file === null) return;
     const { size, nlink } = await file.stat();
     if (nlink !== 0 || size <= FREED_BYTES) return;
-    // A crash must not leave a truncated file under the name.
+    // Make the removal durable first, so that a crash cannot leave a truncated file under the name.
     await this.sync();
     await freeInPieces(file, size);
   }
@@ -129,7 +134,10 @@ export function unlockAndClose(file: Pick<Deno.FsFile, "unlockSync" | "close">):
   file.close();
 }
 
-/** The file system frees all blocks of a file in one transaction, for which every sync waits. */
+/**
+ * Frees an unlinked file by truncating it in steps. Otherwise the file system would free all its
+ * blocks in one transaction, for which every other sync would have to wait.
+ */
 async function freeInPieces(file: Deno.FsFile, sizeBytes: number): Promise<void> {
   try {
     for (let leftBytes = sizeBytes - FREED_BYTES; leftBytes > 0; leftBytes -= FREED_BYTES) {
@@ -218,7 +226,7 @@ async function kindOf(path: string): Promise<"directory" | "other" | null> {
   }
 }
 
-/** Makes missing parents first. Each new directory is durable after a sync of its parent. */
+/** Creates a directory and its missing parents, and makes each durable by syncing its parent. */
 export async function makeDurably(path: string): Promise<void> {
   const parent = parentOf(path);
   if (parent !== path && await kindOf(parent) === null) await makeDurably(parent);
@@ -230,7 +238,7 @@ export async function makeDurably(path: string): Promise<void> {
   await syncDirectory(parent);
 }
 
-/** Makes the names in a directory durable. */
+/** Syncs a directory, which makes earlier creations, renames and removals in it durable. */
 export async function syncDirectory(path: string): Promise<void> {
   // Windows cannot open a directory as a file; NTFS journals names by itself.
   if (Deno.build.os === "windows") return;
@@ -242,7 +250,7 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** Opens something. While the process has too many open files, it tries again for some seconds. */
+/** Calls `open`, and retries for some seconds while it fails because too many files are open. */
 async function withDescriptor<T>(open: () => Promise<T>): Promise<T> {
   for (let pauseMs = 1;; pauseMs *= 2) {
     try {
@@ -275,8 +283,8 @@ function refusalOf(error: unknown): unknown {
 }
 
 /**
- * Whether the disk, the quota or the file size limit refused an operation. Deno has an error code
- * for a full disk only, and the system's number for all three.
+ * Whether an error means a full disk, a full quota or the file size limit. Deno has an error code
+ * only for a full disk, so the operating system's error number in the message is checked too.
  */
 export function isOutOfSpace(error: unknown, os: System = Deno.build.os): boolean {
   if (!(error instanceof Error)) return false;
@@ -287,14 +295,19 @@ export function isOutOfSpace(error: unknown, os: System = Deno.build.os): boolea
 
 type System = typeof Deno.build.os;
 
-/** Numbers of a full disk, a full quota and a file size limit. */
+/**
+ * The error numbers of each operating system for a full disk, a full quota and the file size limit.
+ */
 const NO_SPACE_NUMBERS: Readonly<Partial<Record<System, readonly number[]>>> = {
   linux: [28, 122, 27],
   darwin: [28, 69, 27],
   windows: [112, 1_295, 223],
 };
 
-/** Runs an operation and turns the system's refusals into {@linkcode DirectoryUnusableError}. */
+/**
+ * Runs an operation, and turns errors such as a denied permission or a read-only or full file
+ * system into {@linkcode DirectoryUnusableError}.
+ */
 async function withUsableDirectory<T>(path: string, operation: () => Promise<T>): Promise<T> {
   try {
     return await operation();
@@ -342,7 +355,8 @@ function parentOf(path: string): string {
 }
 
 /**
- * Refuses a Deno whose files have no `tryLock`: two nodes could share a directory.
+ * Throws if this Deno is too old to have `tryLock` on files. Without a lock, two nodes could open
+ * the same directory.
  *
  * @throws {Error} with the advice to upgrade
  */

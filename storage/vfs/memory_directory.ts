@@ -1,9 +1,11 @@
-// A directory of the memory disk: current names, and the durable ones.
+// A directory of the in-memory file system. It tracks its current and its durable file names.
 
 import type { Random } from "@raftkv/core/random";
 import type { MemoryInode } from "./memory_inode.ts";
 
-/** A change of names. A rename changes two names at once. */
+/**
+ * The creation, removal or rename of a file in a directory. A rename changes two names atomically.
+ */
 export type NameChange =
   | { readonly kind: "link"; readonly name: string; readonly inode: MemoryInode }
   | { readonly kind: "unlink"; readonly name: string }
@@ -14,19 +16,18 @@ export type NameChange =
     readonly inode: MemoryInode;
   };
 
-/** The names of one directory, with the changes since its last sync. */
+/** A directory of the in-memory file system, with the name changes that are not yet synced. */
 export class MemoryDirectory {
   readonly path: string;
   #names = new Map<string, MemoryInode>();
   #durable = new Map<string, MemoryInode>();
   #unsynced: NameChange[] = [];
 
-  /** Starts empty. */
   constructor(path: string) {
     this.path = path;
   }
 
-  /** Current names. */
+  /** The files of the directory by name, including unsynced changes. */
   get names(): ReadonlyMap<string, MemoryInode> {
     return this.#names;
   }
@@ -36,13 +37,16 @@ export class MemoryDirectory {
     return this.unsyncedFrom(name) === Infinity;
   }
 
-  /** Returns the offset of the first byte of a file that a power cut could take, or Infinity. */
+  /**
+   * Returns the offset of the first byte of a file that a power cut could lose; Infinity if there
+   * is none.
+   */
   unsyncedFrom(name: string): number {
     const inode = this.#names.get(name);
     return inode === undefined || this.#durable.get(name) !== inode ? 0 : inode.unsyncedFrom;
   }
 
-  /** Changes names, not durably. */
+  /** Applies a creation, removal or rename. It is not durable until `sync`. */
   change(change: NameChange): void {
     applyTo(this.#names, change);
     this.#unsynced.push(change);
@@ -55,7 +59,7 @@ export class MemoryDirectory {
   }
 
   /**
-   * Returns to the durable names and contents.
+   * Simulates a power cut: reverts to the durable file names and contents.
    *
    * @param random If given, each un-synced change is kept or lost at random; else all are lost.
    */

@@ -1,4 +1,4 @@
-// A file of the memory disk: current content, and the durable one.
+// A file of the in-memory file system. It tracks its current and its durable content.
 
 import type { Random } from "@raftkv/core/random";
 
@@ -12,12 +12,15 @@ type Change =
 /** The content of one file, with the changes since its last sync. */
 export class MemoryInode {
   static #count = 0;
-  /** A number that no other file has. */
+  /** A number that identifies this file among all others, like an inode number. */
   readonly number: number = ++MemoryInode.#count;
   #content = new Content();
   #durable = new Content();
   #unsynced: Change[] = [];
-  /** Offset from which a failed sync makes later syncs useless. */
+  /**
+   * After a failed sync, the offset of its first unsynced change; otherwise Infinity. Later syncs
+   * have no effect while the file extends beyond this offset.
+   */
   #unsyncableFrom = Number.POSITIVE_INFINITY;
 
   get sizeBytes(): number {
@@ -29,17 +32,17 @@ export class MemoryInode {
     return this.#content.bytes;
   }
 
-  /** Offset of the first change that a power cut could take; Infinity if there is none. */
+  /** Offset of the first change that a power cut could lose; Infinity if all changes are synced. */
   get unsyncedFrom(): number {
     return Math.min(Infinity, ...this.#unsynced.map(offsetOf));
   }
 
-  /** Writes, not durably. */
+  /** Writes bytes at an offset. They are not durable until `sync`. */
   write(offsetBytes: number, bytes: Uint8Array): void {
     this.#apply({ kind: "write", offsetBytes, bytes: bytes.slice() });
   }
 
-  /** Truncates, not durably. */
+  /** Truncates the file. That is not durable until `sync`. */
   truncate(sizeBytes: number): void {
     this.#apply({ kind: "truncate", sizeBytes });
   }
@@ -55,15 +58,15 @@ export class MemoryInode {
   }
 
   /**
-   * Fails a sync. Programs can still read what they wrote, but no later sync makes it durable, nor
-   * what is written over or after it.
+   * Simulates a failed sync. The unsynced bytes stay readable, but no later sync makes them
+   * durable, nor anything that is written over or after them.
    */
   failSync(): void {
     this.#unsyncableFrom = Math.min(this.#unsyncableFrom, this.unsyncedFrom);
   }
 
   /**
-   * Returns to the durable content.
+   * Simulates a power cut: reverts to the durable content.
    *
    * @param random If given, each un-synced change is kept, lost or torn at random; else all are lost.
    */
@@ -82,7 +85,7 @@ export class MemoryInode {
   }
 }
 
-/** A buffer that doubles its size. */
+/** The bytes of a file, in a buffer that doubles its capacity as it grows. */
 class Content {
   #buffer = new Uint8Array(0);
   sizeBytes = 0;

@@ -31,7 +31,9 @@ export interface DiskOperation {
 
 /** A file system in memory. */
 export class MemoryVfs implements Vfs {
-  /** Called before each operation. An operation fails with the error that this throws. */
+  /**
+   * Hook for injecting faults. It is called before each operation, which fails if the hook throws.
+   */
   beforeOperation: (operation: DiskOperation) => void = () => {};
   /** Capacity in bytes. */
   capacityBytes: number = Number.POSITIVE_INFINITY;
@@ -92,7 +94,10 @@ export class MemoryVfs implements Vfs {
     return this.fileNames(path).filter((name) => !directory.isSynced(name));
   }
 
-  /** Returns the offset of the first byte of a file that a power cut could take, or Infinity. */
+  /**
+   * Returns the offset of the first byte of a file that a power cut could lose; Infinity if there
+   * is none.
+   */
   unsyncedFrom(path: string, name: string): number {
     return this.#directory(path).unsyncedFrom(name);
   }
@@ -137,7 +142,10 @@ export class MemoryVfs implements Vfs {
   }
 }
 
-/** The time between two crashes. Files that were opened in it fail afterwards. */
+/**
+ * One run of the simulated machine, from one kill or crash to the next. Handles that were opened
+ * during the run fail after it has ended.
+ */
 class Machine {
   isOn = true;
   readonly locks = new Set<string>();
@@ -154,7 +162,10 @@ class Machine {
     this.check();
   }
 
-  /** Runs an operation that needs space on copy-on-write file systems. */
+  /**
+   * Like `run`, for an operation that needs space on copy-on-write file systems: throws if
+   * `isQuota` is set and the disk is full.
+   */
   runWithSpace(kind: DiskOperation["kind"], name: string): void {
     this.run(kind, name);
     if (!this.#disk.isQuota || this.freeBytes > 0) return;
@@ -285,7 +296,7 @@ class FileHandle implements File {
     try {
       this.#machine.run("sync", this.#name);
     } catch (error) {
-      // A killed program has no failed sync.
+      // If the program was killed, the sync was only interrupted, and did not fail.
       if (this.#machine.isOn) this.#inode.failSync();
       throw error;
     }

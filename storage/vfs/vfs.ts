@@ -10,7 +10,7 @@
 
 import { DirectoryInUseError, DirectoryUnusableError } from "../errors.ts";
 
-/** A file system. */
+/** The file system operations that a store needs, so that tests can replace the real disk. */
 export interface Vfs {
   /** Opens a directory, or null if there is none. */
   openDirectory(path: string): Promise<Directory | null>;
@@ -23,33 +23,34 @@ export interface Vfs {
   createDirectory(path: string): Promise<Directory>;
 }
 
-/** A directory. */
+/** An open directory of a {@linkcode Vfs}. Its methods take file names, not paths. */
 export interface Directory {
-  /** Its path, for messages. */
+  /** The path of the directory, for use in messages. */
   readonly path: string;
   /** Returns the names of the files, in no order. */
   list(): Promise<readonly string[]>;
-  /** Creates an empty file, in place of another of this name. */
+  /** Creates an empty file, replacing any file of the same name. */
   create(name: string): Promise<File>;
   /** Opens an existing file. */
   open(name: string, mode: "read" | "write"): Promise<File>;
-  /** Renames a file, in place of another of the new name. Windows may refuse if that other is open. */
+  /** Renames a file, replacing any file named `to`. Windows may refuse if that file is open. */
   rename(from: string, to: string): Promise<void>;
   /**
    * Removes a file.
    *
-   * @param options With `isGradual`, a large file is freed in pieces, which delay no sync of another file
-   *   for long. Whoever still has it open then finds it truncated.
+   * @param options With `isGradual`, a large file is freed in small steps, so that syncs of other
+   *   files are not delayed for long. A reader that still has the file open then finds it
+   *   truncated.
    */
   remove(name: string, options?: { readonly isGradual: boolean }): Promise<void>;
   /** Makes all earlier creations, renames and removals durable. */
   sync(): Promise<void>;
-  /** Locks the file `name` exclusively; returns null if it is locked. */
+  /** Locks the file `name` exclusively; returns null if somebody else holds the lock. */
   tryLock(name: string): Promise<Lock | null>;
   /**
-   * Returns the id of the file that has this name at the directory's path now; null if there is none. No
-   * other file gets the id while this one is open. Without this method, a store does not notice that its
-   * files were deleted or replaced.
+   * Returns an id, such as device and inode number, of the file that currently has this name under
+   * the directory's path; null if there is none. No other file gets the id while this one is open.
+   * Without this method, a store does not notice that its files were deleted or replaced.
    */
   fileId?(name: string): Promise<string | null>;
 }
@@ -61,8 +62,8 @@ export interface File {
   /** Reads until `target` is full; returns fewer bytes only at the end of the file. */
   readAt(offsetBytes: number, target: Uint8Array): Promise<number>;
   /**
-   * Writes all of `bytes`. It is synchronous, because an asynchronous write costs fifty times the
-   * system call.
+   * Writes all of `bytes` at an offset. It is synchronous, because an asynchronous write costs
+   * fifty times as much as the system call itself.
    *
    * @throws {NoSpaceError} if the disk is full; a part may have been written
    */
@@ -85,7 +86,7 @@ export interface Lock {
   release(): void;
 }
 
-/** The disk, the quota or the file size limit is reached. */
+/** An operation failed because the disk or the quota is full, or the file size limit is reached. */
 export class NoSpaceError extends Error {
   /** Always `NoSpaceError`. */
   override readonly name = "NoSpaceError";
@@ -98,7 +99,10 @@ export async function readStart(file: File, bytesMax: number): Promise<Uint8Arra
   return bytes.subarray(0, count);
 }
 
-/** Runs work that hands an open file on, and closes the file if the work fails. */
+/**
+ * Runs `work`, and closes `file` only if `work` throws. On success the file stays open for the
+ * caller.
+ */
 export async function closeOnFailure<T>(
   file: Pick<File, "close">,
   work: () => Promise<T>,
@@ -121,7 +125,7 @@ export async function sizeOf(directory: Directory, name: string): Promise<number
   }
 }
 
-/** Writes a small file durably. After a crash it is complete or the old one. */
+/** Writes a small file durably and atomically: a crash leaves either the old content or the new. */
 export async function writeFileAtomic(
   directory: Directory,
   { name, text }: { readonly name: string; readonly text: string },
@@ -149,7 +153,7 @@ export async function openExisting(vfs: Vfs, path: string): Promise<Directory> {
   return directory;
 }
 
-/** Name of the lock file. It is empty and stays. */
+/** Name of the lock file of a data directory. The file is empty, and is never removed. */
 export const LOCK_NAME = "LOCK";
 
 /**

@@ -2,8 +2,8 @@
 //
 // Each frame can be checked alone, because the checksum that it continues is right before it. A
 // commit names the start of its batch, and entries and commits name the entry before them. So index
-// and term of a corrupt entry are mostly known. With them the node can vote, and ask its peers for
-// the entry.
+// and term of a corrupt entry can usually be deduced. With them the node can vote, and ask its
+// peers for the entry.
 
 import type { CorruptEntry, LogIndex, LogPosition, Term } from "@raftkv/core/raft";
 import {
@@ -16,31 +16,34 @@ import {
 } from "./frame.ts";
 import { type Commit, COMMIT_BODY_BYTES, COMMIT_FRAME_BYTES, decodeRecord } from "./record.ts";
 
-/** A position in a segment. */
+/** An offset in a segment, with the salt that is needed to verify the frames there. */
 export interface SegmentPosition {
   readonly offsetBytes: number;
   /** Checksum of the segment's header. */
   readonly salt: number;
 }
 
-/** A range of a segment without a valid frame. */
+/** A corrupt byte range of a segment, in which no frame is valid. */
 export interface Gap {
-  /** Offset of its first byte. */
+  /** Offset of the gap's first byte in the segment. */
   readonly offsetBytes: number;
-  /** Offset of the next valid frame, or of the next batch. */
+  /** Offset at which the gap ends: that of the next valid frame, or of the next batch. */
   readonly endBytes: number;
-  /** Offset of the batch that contains its end. */
+  /** Offset of the start of the batch in which the gap ends. */
   readonly batchStartBytes: number;
-  /** Whether a batch ends within it. */
+  /** Whether the gap extends over the end of a batch. */
   readonly crossesBatches: boolean;
   /**
-   * Number of entry frames in it, if the lengths in them lead exactly to its end and nothing else
-   * can have been there; else null.
+   * The number of entry records in the gap, if their length fields lead exactly to its end and it
+   * can have held no other records, apart from a commit; otherwise null.
    */
   readonly entryFrames: number | null;
 }
 
-/** Returns the valid commits from a position on, in order. */
+/**
+ * Searches a segment from an offset on, and yields each commit record with a valid checksum, in
+ * order.
+ */
 export function* commitsFrom(
   bytes: Uint8Array,
   { offsetBytes, salt }: SegmentPosition,
@@ -56,7 +59,10 @@ export function* commitsFrom(
   }
 }
 
-/** Returns the gap that begins at an invalid frame; null if no commit follows. */
+/**
+ * Determines the extent of the corrupt range that begins at an invalid frame; null if no valid
+ * commit record follows it.
+ */
 export function findGap(bytes: Uint8Array, place: SegmentPosition): Gap | null {
   const { offsetBytes } = place;
   const [commit] = commitsFrom(bytes, place);
@@ -68,7 +74,8 @@ export function findGap(bytes: Uint8Array, place: SegmentPosition): Gap | null {
     const { endBytes, entryFrames } = walk;
     return { offsetBytes, endBytes, batchStartBytes, crossesBatches, entryFrames };
   }
-  // The commit of the damaged batch is gone, so the valid frames in the rest of it do not count.
+  // If the gap crosses batches, the commit record of the corrupt batch is lost, so the valid frames
+  // in the rest of that batch are ignored.
   const endBytes = crossesBatches ? batchStartBytes : frameAfter(bytes, place);
   const isEntry = !crossesBatches && isSoleEntry(bytes, offsetBytes, endBytes);
   const entryFrames = isEntry ? 1 : null;
@@ -76,7 +83,7 @@ export function findGap(bytes: Uint8Array, place: SegmentPosition): Gap | null {
 }
 
 /**
- * Returns the entries that were in a gap.
+ * Deduces the index and term of each entry that was in a corrupt range, from the records around it.
  *
  * @param around `before`: position of the last entry before the gap; `isContiguous`: whether the same
  *   batch has entries before and after it; `target`: position that the first record after the gap names
@@ -95,8 +102,8 @@ export function corruptEntriesIn(
   const isOneTerm = target.term === before.term;
   // The gap held no entries, or a later batch has replaced them.
   if (count < 0 || (count === 0 && isOneTerm)) return [];
-  // A leader never replaces entries of its own term. If the term is the same, so is that of all
-  // between.
+  // A leader never replaces entries of its own term. So if the entries before and at the end of the
+  // gap have the same term, all entries between them have it too.
   const isAppendOnly = count > 0 && (isContiguous || isOneTerm || gap.entryFrames === count);
   if (isAppendOnly && (isOneTerm || count === 1)) {
     return Array.from({ length: count }, (_, at) => ({
@@ -109,7 +116,10 @@ export function corruptEntriesIn(
   return replacesOne ? [{ kind: "lost", index: target.index, term: target.term }] : null;
 }
 
-/** Follows the lengths of damaged frames to the next valid one. */
+/**
+ * Follows the length fields of corrupt frames to the next valid frame, and counts the entry frames
+ * on the way. Returns null if the lengths lead to no valid frame.
+ */
 function walkFrom(
   bytes: Uint8Array,
   { offsetBytes, salt, batchStartBytes }: SegmentPosition & { readonly batchStartBytes: number },
@@ -143,7 +153,10 @@ function frameAfter(bytes: Uint8Array, { offsetBytes, salt }: SegmentPosition): 
   }
 }
 
-/** Whether the bytes are one entry whose type, length or checksum alone is damaged. */
+/**
+ * Whether a byte range decodes as exactly one entry, so that only its type, length or checksum is
+ * corrupt.
+ */
 function isSoleEntry(bytes: Uint8Array, startBytes: number, endBytes: number): boolean {
   if (endBytes - startBytes <= FRAME_OVERHEAD_BYTES) return false;
   const record = decodeRecord({
@@ -155,7 +168,7 @@ function isSoleEntry(bytes: Uint8Array, startBytes: number, endBytes: number): b
   return typeof record !== "string";
 }
 
-/** Returns the type if the bytes look like the start of a frame, or null. */
+/** Returns the frame type if the bytes at `at` look like a frame header; otherwise null. */
 function plausibleTypeAt(bytes: Uint8Array, at: number): number | null {
   if (bytes.length - at < FRAME_OVERHEAD_BYTES) return null;
   const type = bytes[at]!;
@@ -165,7 +178,10 @@ function plausibleTypeAt(bytes: Uint8Array, at: number): number | null {
   return sizeBytes > FRAME_BODY_BYTES_MAX ? null : type;
 }
 
-/** Returns the chain link of a frame: the checksum is in the four bytes before it. */
+/**
+ * Returns what is needed to verify the frame at an offset: the salt, and the previous frame's
+ * checksum, which is in the four bytes before it.
+ */
 function linkAt(bytes: Uint8Array, offsetBytes: number, salt: number) {
   return { salt, checksum: readU32(bytes, offsetBytes - 4) };
 }

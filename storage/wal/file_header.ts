@@ -8,18 +8,22 @@
 // -4  checksum  u32     of all bytes before it
 // ```
 //
-// A later version may change everything after magic and version, including the checksum. Versions stay below
-// 256, so that a higher number is damage even if the rest of the header is damaged too.
+// A later version may change everything after magic and version, including the checksum. Versions
+// stay below 256, so that a higher number is recognized as corruption even if the rest of the
+// header is corrupt too.
 
 import { crc32 } from "node:zlib";
 import { ByteReader, ByteWriter, DecodeError } from "@raftkv/core/codec";
 
-/** The format version of all files, except segments with entries of a later state. */
+/**
+ * The version in file headers. Only segments for a later state machine version, and some backups,
+ * have a higher one.
+ */
 export const FORMAT_VERSION = 1;
 
 const VERSION_MAX = 255;
 
-/** Maximum size. A larger header is refused before memory is allocated. */
+/** Maximum size of a file header. A larger one is refused before memory is allocated. */
 export const HEADER_BYTES_MAX = 1_048_576;
 
 /** Result of parsing a header. */
@@ -93,7 +97,10 @@ export function parseFileHeader<Fields>(
   }
 }
 
-/** Whether the checksum matches with another version: then the version field is damaged. */
+/**
+ * Whether the header's checksum would match if its version field held `version`. If so, a different
+ * value in that field is corruption, not a later format.
+ */
 function isOf(bytes: Uint8Array, version: number): boolean {
   const sizeBytes = new ByteReader(bytes.subarray(SIZE_OFFSET_BYTES)).u32();
   if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) return false;

@@ -31,32 +31,34 @@ export const FRAME_HEADER_BYTES = 8;
 /** Bytes of a frame without its body. */
 export const FRAME_OVERHEAD_BYTES: number = FRAME_HEADER_BYTES + 4;
 
-/** Maximum size of a body. A larger one is refused before it is read. */
+/** Maximum size of a frame's body. A larger one is refused before it is read. */
 export const FRAME_BODY_BYTES_MAX = 16_777_216;
 
 /** A position between two frames. */
 export interface FramePosition {
   /** Offset in the segment. */
   readonly offsetBytes: number;
-  /** Checksum before it. */
+  /** The checksum that ends the previous frame or the header, to which the next frame is chained. */
   readonly checksum: number;
 }
 
-/** Input of the next frame's checksum. */
+/**
+ * The two values that seed the checksum of the next frame, and so chain it to its place in the log.
+ */
 export interface ChainLink {
   /** Checksum of the segment's header. */
   readonly salt: number;
-  /** Checksum before the frame. */
+  /** The checksum that ends the previous frame, or the header for the first frame. */
   readonly checksum: number;
 }
 
 /** A frame with a valid checksum. */
 export interface Frame {
-  /** Its type, which may be unknown. */
+  /** The frame's type byte. It is not validated, so it may be none of `FRAME_TYPES`. */
   readonly type: number;
   /** Header and body, in one view. */
   readonly content: Uint8Array;
-  /** Its own checksum. */
+  /** The checksum of this frame, to which the next frame is chained. */
   readonly checksum: number;
   /** Offset of the next frame. */
   readonly endBytes: number;
@@ -64,13 +66,13 @@ export interface Frame {
 
 /** Encodes frames into one reused buffer. */
 export class FrameWriter {
-  /** Writer of the current body. */
+  /** The buffer to which the caller writes a frame's body, between `begin` and `end`. */
   readonly body: ByteWriter = new ByteWriter(65_536);
   #salt = 0;
   #checksum = 0;
   #frameOffset = 0;
 
-  /** All frames since the reset. The view is valid until the next write. */
+  /** All frames written since `reset`. The view is valid until the next write. */
   get bytes(): Uint8Array {
     return this.body.peek(0);
   }
@@ -80,7 +82,7 @@ export class FrameWriter {
     return this.#checksum;
   }
 
-  /** Empties the buffer and starts a new chain. */
+  /** Empties the buffer. The checksum of the next frame is chained to `link`. */
   reset(link: ChainLink): void {
     this.body.clear();
     this.#salt = link.salt;
@@ -131,8 +133,8 @@ export function readFrame(
 }
 
 /**
- * Reads a frame whose checksum alone is damaged: the next frame is chained to the correct one.
- * Returns null if that is not so.
+ * Reads a frame in which only the stored checksum is corrupt. That is the case if the next frame is
+ * valid when chained to the recomputed checksum. Otherwise returns null.
  */
 export function readFrameByNext(
   bytes: Uint8Array,
@@ -170,7 +172,8 @@ export function readU32(bytes: Uint8Array, offset: number): number {
 
 const LENGTH_OFFSET_BYTES = 4;
 
-// A sum, because XOR would cancel the header's checksum in the first frame.
+// Adds the two, because XOR would give zero for the first frame, where both are the header's
+// checksum.
 function seedOf(salt: number, checksum: number): number {
   return (salt + checksum) >>> 0;
 }

@@ -10,8 +10,8 @@
 //
 // A batch is any number of records and the commit that ends it. Incomplete batches have no effect.
 // The commit's durable offset is the end of the previous batch, which was synced before this one
-// was written. So a valid commit proves that damage before this offset is no torn write, and it is
-// never truncated.
+// was written. So a valid commit proves that invalid bytes before this offset are corruption and
+// not a torn write, so they are never truncated.
 //
 // An entry whose index is not after the last one replaces that entry and all after it. A repair is
 // a copy of a corrupt entry and replaces only that one.
@@ -34,9 +34,12 @@ import {
   type FrameWriter,
 } from "./frame.ts";
 
-/** The end of a batch. */
+/** The record that closes a batch in the log file. It has nothing to do with Raft's commit index. */
 export interface Commit {
-  /** Offset in the segment where the previous batch ends. */
+  /**
+   * Offset in the segment where the previous batch ends. All bytes before it were synced before
+   * this batch was written.
+   */
   readonly durableBytes: number;
   /** Position of the last entry after this batch. */
   readonly last: LogPosition;
@@ -68,7 +71,7 @@ export function addEntries(
   }
 }
 
-/** Adds a copy of a corrupt entry. */
+/** Adds a repair record: an intact copy of an entry whose original record is corrupt. */
 export function addRepair(
   frames: FrameWriter,
   { entry, previousTerm }: { readonly entry: Entry; readonly previousTerm: Term },
@@ -90,7 +93,7 @@ function addEntry(
   frames.end();
 }
 
-/** Ends the batch. */
+/** Adds the commit record, which ends the batch. */
 export function addCommit(frames: FrameWriter, commit: Commit): void {
   frames.begin(FRAME_TYPES.commit);
   frames.body.u64(commit.durableBytes);
@@ -99,7 +102,7 @@ export function addCommit(frames: FrameWriter, commit: Commit): void {
   frames.end();
 }
 
-/** Marks the segment as complete: another one follows. */
+/** Adds the seal record, which marks the segment as complete and says that another one follows. */
 export function addSeal(frames: FrameWriter): void {
   frames.begin(FRAME_TYPES.seal);
   frames.end();
@@ -125,7 +128,10 @@ export function decodeEntryAt(segment: Uint8Array, offsetBytes: number): Entry {
   return readEntry(reader);
 }
 
-/** Size of the body of a commit, by which commits are searched. */
+/**
+ * Size of the body of a commit record. Recovery looks for this length to find commits after corrupt
+ * bytes.
+ */
 export const COMMIT_BODY_BYTES = 24;
 
 /** Size of the frame of a commit. */

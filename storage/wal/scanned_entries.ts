@@ -4,11 +4,17 @@
 import type { StoredEntry } from "@raftkv/core/raft";
 import { decodeEntryAt } from "./record.ts";
 
-/** Entries by their position in the list. Each read decodes the entry again. */
+/**
+ * A list of log entries that stay encoded in their segments' bytes, to save memory. Each read
+ * decodes the entry again.
+ */
 export class ScannedEntries {
   /** For each entry the offset of its frame, or the entry itself if it has no frame. */
   readonly #items: (number | StoredEntry)[];
-  /** The segments that the offsets refer to, each with the position from which it applies. */
+  /**
+   * The segment buffers that the offsets refer to. `from` is the first list position in each
+   * buffer.
+   */
   #segments: { readonly from: number; readonly bytes: Uint8Array }[] = [];
 
   /** Starts with entries that are already decoded. */
@@ -16,7 +22,6 @@ export class ScannedEntries {
     this.#items = [...entries];
   }
 
-  /** The number of entries. */
   get length(): number {
     return this.#items.length;
   }
@@ -33,7 +38,7 @@ export class ScannedEntries {
     this.#items[position] = entry;
   }
 
-  /** Appends an entry that has no valid frame. */
+  /** Appends an entry as an object, for an entry that has no valid frame in a segment. */
   push(entry: StoredEntry): void {
     this.#items.push(entry);
   }

@@ -30,17 +30,25 @@ import { addCommit, addHardState } from "./record.ts";
 
 /** Header of a segment. */
 export interface SegmentHeader {
-  /** The node that it belongs to. */
+  /** The cluster and node that own the segment. */
   readonly identity: NodeIdentity;
   /** Sequence number, from 1. */
   readonly sequence: number;
-  /** Whether it makes the log before it void. */
+  /**
+   * Whether the segment starts a new log after a snapshot, so that all earlier segments are
+   * obsolete.
+   */
   readonly startsAnew: boolean;
   /** Position before the first entry of this segment. */
   readonly previous: LogPosition;
-  /** End of the previous segment without its seal; `NO_END` if there is none or it is void. */
+  /**
+   * Where the previous segment ends, not counting its seal; `NO_END` if this segment starts a log.
+   */
   readonly previousEnd: FramePosition;
-  /** The version of the state that its entries may have; the first if not given. */
+  /**
+   * The highest state machine version that the segment's entries may need; the first version by
+   * default.
+   */
   readonly stateVersion?: number | undefined;
 }
 
@@ -48,40 +56,43 @@ export interface SegmentHeader {
 export const SEGMENT_VERSION_MAX: number = STATE_VERSIONS.latest;
 
 /**
- * Returns the format version of a segment: that of the state, once `set_version` has raised it. The
- * layout is the same, but releases that would misread the entries refuse the file.
+ * Returns the format version to write in a segment's header. It equals the state machine version,
+ * once `set_version` has raised that. All versions have the same layout; the number only makes
+ * releases that would misread the entries refuse the file.
  */
 export function segmentVersionOf(stateVersion: number = STATE_VERSIONS.first): number {
   return stateVersion < STATE_VERSIONS.deadlines ? FORMAT_VERSION : stateVersion;
 }
 
-/** The end of a missing or void segment. */
+/** The value of `previousEnd` in a segment that does not continue another segment. */
 export const NO_END: FramePosition = { offsetBytes: 0, checksum: 0 };
 
-/** The start of a segment. */
+/** The encoded bytes with which a new segment file begins. */
 export interface SegmentStart {
   /** Header and first batch. */
   readonly bytes: Uint8Array;
-  /** Chain link for the next frame. */
+  /** The salt and checksum to which the frame after these bytes must be chained. */
   readonly link: ChainLink;
 }
 
-/** Returns the name of a segment file. The index in it is for people. */
+/** Returns the name of a segment file. The first log index in the name is only for human readers. */
 export function segmentName(sequence: number, previous: LogPosition): string {
   const firstIndex = String(previous.index + 1).padStart(INDEX_DIGITS, "0");
   return `wal-${String(sequence).padStart(SEQUENCE_DIGITS, "0")}-${firstIndex}.log`;
 }
 
-/** Returns the sequence number in a segment's name, or null if it is no such name. */
+/**
+ * Returns the sequence number in a segment's file name, or null if `name` is not that of a segment.
+ */
 export function sequenceOf(name: string): number | null {
   const match = /^wal-(\d{10})-\d{16}\.log$/.exec(name);
   return match === null ? null : Number(match[1]);
 }
 
-/** Name of a segment until it is complete. */
+/** Temporary file name of a new segment, until its first bytes are durable. */
 export const UNFINISHED_SEGMENT_NAME = "wal.new";
 
-/** Encodes header and first batch. */
+/** Encodes the header of a new segment and its first batch, which holds the term and vote. */
 export function encodeSegmentStart(header: SegmentHeader, hardState: HardState): SegmentStart {
   const headerBytes = encodeFileHeader(MAGIC, (writer) => {
     writer.text(header.identity.clusterId);

@@ -1,5 +1,5 @@
-// Scans the bytes of a segment: its entries, and the place and kind of damage. recovery_rules.ts
-// decides about the damage.
+// Scans the bytes of a segment for its entries, and for the place and kind of any corruption.
+// recovery_rules.ts decides what to do about the corruption.
 
 import type { CorruptEntry, Entry, HardState, LogPosition, Term } from "@raftkv/core/raft";
 import { type Frame, type FramePosition, readFrame, readFrameByNext, readU32 } from "./frame.ts";
@@ -12,58 +12,66 @@ import { parseSegmentHeader, type SegmentHeader } from "./segment.ts";
 export interface EntryRun {
   /** Term of the entry before the first; null if the first is corrupt. */
   readonly previousTerm: Term | null;
-  /** At least one. */
+  /** The entries of the run; never empty. */
   readonly entries: ScannedEntries;
 }
 
-/** Damage before a complete batch. */
+/**
+ * A corrupt byte range of a segment that the scan could skip, such as one that a complete batch
+ * follows.
+ */
 export interface CorruptRange {
-  /** Offset of its first byte. */
+  /** Offset of the first corrupt byte in the segment. */
   readonly offsetBytes: number;
-  /** Offset of its end. */
+  /** Offset right after the corrupt range. */
   readonly endBytes: number;
-  /** Description of the damage. */
+  /** What is wrong with the data, such as "Checksum does not match". */
   readonly reason: string;
-  /** Positions of the corrupt entries. */
+  /** Index and term of each entry that was lost in this range. */
   readonly lost: readonly LogPosition[];
 }
 
-/** Damage at the end of the readable part. */
+/** Invalid bytes at which the scan of a segment had to stop: a torn write, or corruption. */
 export interface Damage {
   /** Offset of the first invalid frame. */
   readonly offsetBytes: number;
-  /** Description of the damage. */
+  /** What is wrong with the data, such as "Checksum does not match". */
   readonly reason: string;
   /**
-   * Whether an interrupted write explains it: no later commit proves the bytes durable, and no
-   * valid checksum covers a misplaced record.
+   * Whether an interrupted write could have caused it. False if a later commit record proves that
+   * the bytes were durable, or if a misplaced record has a valid checksum.
    */
   readonly couldBeTorn: boolean;
 }
 
 /** The last complete batch of a segment. */
 export interface LastBatch {
-  /** Its start. */
+  /** Where the batch starts in the segment. */
   readonly begin: FramePosition;
-  /** Position of the last entry before it. */
+  /** Index and term of the last log entry before the batch. */
   readonly previous: LogPosition;
-  /** Whether it has no records. */
+  /** Whether the batch has no records apart from its commit. */
   readonly isEmpty: boolean;
 }
 
-/** A segment with a readable header and first batch. */
+/** The scanned content of a segment whose header and first batch are readable. */
 export interface SegmentScan {
   readonly kind: "scanned";
   readonly header: SegmentHeader;
-  /** Checksum of the header. */
+  /** The checksum of the segment's header, which is mixed into the checksum of every frame. */
   readonly salt: number;
-  /** Entries of its complete batches. */
+  /** The entries of all complete batches. A new run begins where entries overwrite earlier ones. */
   readonly runs: readonly EntryRun[];
-  /** Copies of corrupt entries of this or an earlier segment. */
+  /**
+   * The entries in repair records: intact copies of corrupt entries of this or an earlier segment.
+   */
   readonly repairs: readonly Entry[];
-  /** Damage before a later complete batch. */
+  /** The corrupt ranges that the scan skipped. Corruption that stopped the scan is in `damage`. */
   readonly corruptRanges: readonly CorruptRange[];
-  /** Last hard state in a complete batch; null if a later one may be damaged. */
+  /**
+   * The last term and vote in a complete batch; null if a later vote may have been in corrupt
+   * bytes.
+   */
   readonly hardState: HardState | null;
   /** Position of the last entry in a complete batch. */
   readonly last: LogPosition;
@@ -71,11 +79,14 @@ export interface SegmentScan {
   readonly startBytes: number;
   /** End of the last complete batch, without the seal. */
   readonly end: FramePosition;
-  /** The last batch, which no later one proves durable; null if it is the first. */
+  /**
+   * The last complete batch, which may not be durable, since no later batch confirms it; null if
+   * the segment has only its first batch.
+   */
   readonly lastBatch: LastBatch | null;
-  /** Whether a seal says that another segment follows. */
+  /** Whether the segment ends with a seal record, which says that another segment follows. */
   readonly isSealed: boolean;
-  /** Damage after the last complete batch, or null. */
+  /** The torn write or corruption after the last complete batch; null if there is none. */
   readonly damage: Damage | null;
 }
 
@@ -115,21 +126,29 @@ export function scanSegment(bytes: Uint8Array): SegmentReading {
   };
 }
 
-/** A record of a batch with the offset of its frame, or the batch's corrupt entries. */
+/**
+ * Part of the batch being scanned: a record with the offset of its frame, or entries that were lost
+ * in a corrupt range.
+ */
 type BatchItem = (LogRecord & { readonly offsetBytes: number }) | {
   readonly kind: "lost";
   readonly entries: readonly CorruptEntry[];
 };
 
-/** A gap whose entries are not identified yet. */
+/**
+ * A corrupt range whose lost entries are not identified yet, because the record after it is unread.
+ */
 interface OpenGap {
   readonly gap: Gap;
   readonly reason: string;
-  /** Position of the last entry before it. */
+  /** Index and term of the last entry before the gap. */
   readonly before: LogPosition;
-  /** Whether its batch has an entry before it. */
+  /** Whether an entry of the same batch precedes the gap. */
   readonly isContiguous: boolean;
-  /** Whether its batch has a record before it. The vote is the first record of a batch. */
+  /**
+   * Whether a record of the same batch precedes the gap. If so, the gap cannot have held a vote,
+   * which is always the first record of a batch.
+   */
   readonly isWithinBatch: boolean;
 }
 
@@ -137,7 +156,7 @@ class Scanner {
   runs: EntryRun[] = [];
   repairs: Entry[] = [];
   corruptRanges: CorruptRange[] = [];
-  /** The last hard state; null if it may be damaged. */
+  /** The last term and vote so far; null if they may have been in corrupt bytes. */
   hardState: HardState | null = null;
   last: LogPosition;
   end: FramePosition;
@@ -162,7 +181,7 @@ class Scanner {
     this.#batchLast = header.previous;
   }
 
-  /** Reads all batches; returns the damage that ended the scan. */
+  /** Reads all batches. Returns the torn write or corruption that stopped the scan, or null. */
   run(): Damage | null {
     while (this.#at.offsetBytes < this.#bytes.length) {
       if (this.#hasOnlyPadding()) return null;
@@ -180,8 +199,8 @@ class Scanner {
   }
 
   /**
-   * Skips the zeros after a seal. Damage there is harmless, but a valid frame there is a
-   * contradiction.
+   * Handles bytes after the seal that are not all zeros. Random corruption there is harmless and
+   * only recorded, but a valid frame contradicts the seal and stops the scan.
    */
   #skipPadding(): Damage | null {
     const bytes = this.#bytes;
@@ -209,7 +228,10 @@ class Scanner {
     return null;
   }
 
-  /** Checks that a record fits those before it. */
+  /**
+   * Checks that a record is consistent with those before it, and adds it to the current batch
+   * unless it is the commit. Returns the inconsistency, or null.
+   */
   #take(record: LogRecord): string | null {
     if (record.kind === "commit") {
       return this.#resolve(record.commit.last) ?? this.#faultOf(record.commit);
@@ -265,7 +287,10 @@ class Scanner {
     this.#batch = [];
   }
 
-  /** Makes an entry the last one, and returns the entries of the run that it begins or continues. */
+  /**
+   * Makes a position the last of the log, and returns the list to which the caller must add its
+   * entry. An entry that does not follow the previous one begins a new run.
+   */
   #advanceTo({ index, term }: LogPosition, previousTerm: Term | null): ScannedEntries {
     const { last, runs } = this;
     this.last = { index, term };
@@ -298,7 +323,7 @@ class Scanner {
     const isContiguous = isWithinBatch &&
       this.#batch.some(({ kind }) => kind === "entry" || kind === "lost");
     if (gap.crossesBatches) {
-      // Its commit is gone, but a later one proves it durable.
+      // The commit record of this batch is lost, but a later one proves that the batch was durable.
       this.#storeBatch();
       this.end = { offsetBytes: gap.batchStartBytes, checksum: 0 };
     }
@@ -316,7 +341,11 @@ class Scanner {
       };
   }
 
-  /** Identifies the entries of the open gap, given the position before the next record. */
+  /**
+   * Identifies the entries that were lost in the pending gap, if there is one. `target` is the
+   * entry that the record after the gap names as its predecessor. Returns an error text if that is
+   * impossible.
+   */
   #resolve(target: LogPosition): string | null {
     const open = this.#gap;
     if (open === null) return null;
@@ -337,13 +366,15 @@ class Scanner {
     return null;
   }
 
-  /** Reports a valid checksum over a misplaced record, which no crash explains. */
+  /**
+   * Describes corruption that no crash explains, such as a misplaced record with a valid checksum.
+   */
   #corruption(reason: string): Damage {
     const { offsetBytes } = this.#gap?.gap ?? this.#at;
     return { offsetBytes, reason, couldBeTorn: false };
   }
 
-  /** Reports the end of the readable part. */
+  /** Describes invalid bytes that end the scan, and decides whether they could be a torn write. */
   #tail(reason: string): Damage {
     if (this.#gap !== null) return this.#corruption(`${reason}, and no intact record follows`);
     const { offsetBytes } = this.#at;

@@ -4,7 +4,7 @@ import type { LogIndex, LogPosition, Term } from "@raftkv/core/raft";
 
 /** Terms of the stored log. */
 export class TermIndex {
-  /** First position of each term; the first of all is the base. */
+  /** The index and term of the first entry of each term. The first element is the base of the log. */
   #runs: LogPosition[];
   #lastIndex: LogIndex;
 
