@@ -1,5 +1,5 @@
-// Names that `mod.ts` exports and an application does not need. Each is declared again, because
-// `deno doc` ignores a comment on a re-export.
+// Deprecated exports of `mod.ts`, which applications do not need. Each is declared again here,
+// because `deno doc` ignores a comment on a re-export.
 
 import * as client from "@raftkv/client";
 import * as server from "@raftkv/server";

@@ -1,6 +1,6 @@
 /**
- * Backups on the disk of this machine: writes a file that is whole or absent, and names and lists the
- * files of a schedule.
+ * Backup files on this machine's disk: writes a file atomically, and names and lists the files of
+ * scheduled backups.
  *
  * @module
  */
@@ -22,9 +22,11 @@ export { type StoreBackups, storesOf } from "./backups/stores.ts";
 export { type ScheduledBackup, scheduledPath } from "./backups/files.ts";
 
 /**
- * Writes a file that only its owner can read. It gets its name once it is complete, synced and verified.
+ * Writes a backup file that only its owner can read. The file is renamed to `path` only once it is
+ * complete, synced and verified.
  *
- * @param options `draft` is its path until then. `verify` reads it back, and rejects to refuse it.
+ * @param options `draft` is the temporary path. `verify` receives the written file's content, and
+ *   rejects if that is not valid.
  * @returns The result of `verify`.
  */
 export async function writeBackupFile<Verified>(
@@ -50,15 +52,18 @@ export async function listScheduled(directory: string): Promise<ScheduledBackup[
 }
 
 /**
- * Creates a directory for scheduled backups if it is missing, and deletes drafts that a crash has left.
- * Returns the path of a new draft, which no other node with the same directory uses.
+ * Creates the directory for scheduled backups if it is missing, and deletes temporary files that a
+ * crash has left. Returns a new temporary path, which no other node that shares the directory uses.
  */
 export async function newDraftIn(directory: string): Promise<string> {
   const host = { clock: systemClock, disk: systemDisk, randomBytes: systemRandomBytes };
   return await prepareDraft(directory, host);
 }
 
-/** Deletes a file, unless another node with the same directory has done so. */
+/**
+ * Deletes a backup file. It is no error if another node that shares the directory has already done
+ * so.
+ */
 export async function removeBackup(path: string): Promise<void> {
   await systemDisk.remove(path);
 }

@@ -45,5 +45,5 @@ export {
 export { type EventLoop, type Priority, Scheduler } from "./scheduler.ts";
 export { ByteBudget as ClockedBudget } from "./flow/byte_budget.ts";
 
-// Otherwise the first call of gRPC would wait for a file, in real time.
+// Load gRPC now. Otherwise its first call in a simulation would wait for an import, in real time.
 await loadGrpc();

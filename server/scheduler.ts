@@ -23,25 +23,35 @@ export interface EventLoop {
   readonly afterPoll: (callback: () => void, sleepMs: number) => void;
 }
 
-/** The work between two polls. It is small because a write needs several polls on several nodes. */
+/**
+ * The milliseconds of long work between two polls of the sockets. It is small because a write needs
+ * several polls on several nodes.
+ */
 export const BUDGET_MS = 3;
 
 /**
- * The scheduler sleeps for as long as a slice has overdrawn the budget, up to this time. A write then ends
- * between two long slices, instead of meeting one at each of its polls.
+ * After a slice has exceeded the time budget, the scheduler sleeps for as long as the excess, up to
+ * this limit. A write can then complete between two long slices, instead of waiting for one at each
+ * of its polls.
  */
 const SLEEP_MS_MAX = 25;
 
-/** Runs slices one at a time, those of one priority in the order of their arrival. */
+/**
+ * Shares the thread between long work and I/O. It runs the work in short slices, in order within
+ * each priority, and lets the runtime poll the sockets whenever `BUDGET_MS` is used up.
+ */
 export class Scheduler {
   readonly #loop: EventLoop;
   readonly #queues: Record<Priority, (() => void)[]> = { prompt: [], bulk: [] };
   #lastPriority: Priority = "bulk";
   #isRunning = false;
-  /** The slices left for this turn, which runs no more than were queued at its start. */
+  /**
+   * The slices that may still run in this turn of the event loop: no more than were queued at its
+   * start.
+   */
   #turnSlices = 0;
   #leftMs = BUDGET_MS;
-  /** The time at which the running slice spends the budget. */
+  /** The time at which the running slice will have used up the time budget. */
   #endMs = -Infinity;
   #extraMs = 0;
   readonly #onNextTurn: (() => void)[] = [];
@@ -51,17 +61,20 @@ export class Scheduler {
     this.#loop = loop;
   }
 
-  /** The event loop, for work that has no slices. */
+  /** The underlying event loop, for work that does not run in slices. */
   get loop(): EventLoop {
     return this.#loop;
   }
 
-  /** Whether long work must pause before it goes on. Outside a slice it must. */
+  /**
+   * Whether long work must call `pause` before it continues: true once the time budget is used up,
+   * and always outside a slice.
+   */
   get isSpent(): boolean {
     return this.#loop.nowMs() >= this.#endMs;
   }
 
-  /** Lets the running slice overdraw the budget by this time without a longer sleep. */
+  /** Lets the running slice exceed the time budget by `extraMs` without a longer sleep afterwards. */
   extend(extraMs: number): void {
     this.#extraMs = extraMs;
   }
@@ -75,14 +88,14 @@ export class Scheduler {
   }
 
   /**
-   * Calls back once the sockets of the last poll have been read, so that their requests form a batch. It
-   * is no pause for long work: it lets no further socket in.
+   * Calls back once the sockets of the last poll have been read, so that their requests form one
+   * batch. It is not a pause for long work, because it does not wait for another poll.
    */
   afterAllReads(callback: () => void): void {
     this.#loop.afterTurn(callback);
   }
 
-  /** Resolves at the start of the caller's next slice. */
+  /** Yields to other work, and resolves at the start of a new slice for the caller. */
   pause(priority: Priority = "bulk"): Promise<void> {
     return new Promise((resolve) => this.defer(resolve, priority));
   }

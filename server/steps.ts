@@ -5,26 +5,35 @@ import type { Scheduler } from "./scheduler.ts";
 
 export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "@raftkv/core/internal";
 
-/** The conditions under which steps run. */
+/** Options of {@linkcode runSteps}. */
 export interface RunOptions {
   readonly scheduler: Pick<Scheduler, "isSpent" | "pause">;
-  /** Whether the caller has done a step's work already, so that the next step needs a slice. */
+  /**
+   * Whether the caller has already done a step's worth of work, so that even the first step needs a
+   * slice.
+   */
   readonly hasBegun?: boolean;
-  /** The steps end when its signal aborts. Short work does not ask for the signal. */
+  /** The steps end when `call.signal` aborts. Work that needs no pause never accesses the signal. */
   readonly call?: { readonly signal: AbortSignal };
-  /** Called before other work may change the store. */
+  /** Called before each pause, during which other work may change the store. */
   readonly onPause?: () => void;
-  /** The permits for large reads, which keep their records in memory until they end. */
+  /**
+   * A semaphore that limits concurrent large reads, since these keep their records in memory until
+   * they end.
+   */
   readonly largeReads?: { acquire(): Promise<void>; release(): void };
 }
 
 /** The number of large reads that a node works on at a time, over all interfaces. */
 export const LARGE_READS_MAX = 4;
 
-/** The work after which a read is large. */
+/** A read that has done this much work counts as large, and needs a permit from `largeReads`. */
 export const LARGE_WORK = 16 * STEP_WORK;
 
-/** Runs a step's work at once and the rest in slices. Returns the result. */
+/**
+ * Runs a generator of steps to its end, and returns its result. The first `STEP_WORK` runs at once,
+ * and the rest in slices of the scheduler.
+ */
 export async function runSteps<Result>(steps: Steps<Result>, options: RunOptions): Promise<Result> {
   const { scheduler, hasBegun = false, call, onPause, largeReads } = options;
   let hasPermit = false;

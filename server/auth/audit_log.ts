@@ -6,43 +6,51 @@ import { authorJson, roleJson, tokenJson } from "../json/auth_json.ts";
 import { keyText } from "../json/kv_json.ts";
 import type { FileReader, Host } from "../host/host.ts";
 
-/** The part of a line that says what happened. */
+/** The fields of an audit line that say what happened: the name of the action and its details. */
 export interface Action {
   readonly action: string;
   readonly [detail: string]: unknown;
 }
 
-/** Options of the log. */
 export interface AuditLogOptions {
   readonly host: Host;
   readonly directory: string;
-  /** Receives the first of consecutive errors. The node goes on without these lines. */
+  /**
+   * Called for the first error of a run of failed writes. The node continues, and the lines are
+   * lost.
+   */
   readonly onError: (error: unknown) => void;
-  /** The size at which the file replaces the older one; 32 MiB if not given. */
+  /** The size at which `audit.log` is rotated to `audit.log.1`, replacing that; 32 MiB by default. */
   readonly fileBytesMax?: number;
 }
 
-/** Lines of one author. Their text is made later, since one command may change thousands of keys. */
+/**
+ * Audit lines of one author that wait to be written. They are turned into text only then, since one
+ * command may change thousands of keys.
+ */
 interface PendingLines {
   readonly author: Author;
   readonly index: number;
   readonly actions: Iterable<Action>;
 }
 
-/** Appends in the background. No response waits for a sync: after a crash, the node applies its entries again. */
+/**
+ * Writes the audit log in the background. Responses do not wait for it to be synced: after a crash,
+ * the node applies its log entries again, which adds the missing lines.
+ */
 export class AuditLog {
   readonly #options: AuditLogOptions;
   readonly #path: string;
   readonly #olderPath: string;
-  /** The index of the last entry that has lines; null until the files were read. */
+  /** The log index of the last entry that has audit lines; null until the files have been read. */
   #index: number | null = null;
   #pending: PendingLines[] = [];
-  /** About how many bytes the pending lines have. */
+  /** The estimated size of the pending lines. */
   #pendingBytes = 0;
   #writing: Promise<void> = Promise.resolve();
   #unsyncedBytes = 0;
   #readers = 0;
-  /** Whether the file may end within a line. */
+  /** Whether the file may end in the middle of a line, after a crash or a failed write. */
   #isTorn = false;
   #hasFailed = false;
 
@@ -52,7 +60,9 @@ export class AuditLog {
     this.#olderPath = `${this.#path}.1`;
   }
 
-  /** Adds the lines of a command, unless they are there from before a restart. */
+  /**
+   * Adds the audit lines for an applied command, unless they were already written before a restart.
+   */
   addCommand({ index, command, author, result, changed }: AppliedCommand): void {
     if (changed === null || index <= this.#lastIndex()) return;
     this.#index = index;
@@ -70,7 +80,6 @@ export class AuditLog {
     }
   }
 
-  /** Adds a line. */
   add(author: Author, action: Action): void {
     this.#queue(author, {
       actions: [action],
@@ -101,13 +110,14 @@ export class AuditLog {
     return this.#writing;
   }
 
-  /** Reads the lines so far, the oldest first. */
+  /** Yields the content of both audit files as it is now, oldest lines first. */
   async *read(): AsyncGenerator<Uint8Array> {
     const { disk } = this.#options.host;
     using files = new DisposableStack();
     this.#readers++;
     files.defer(() => this.#readers--);
-    // Between two writes, so that no file is renamed meanwhile and each ends with a line.
+    // Open the files between two writes, so that none is rotated meanwhile and each ends with a
+    // complete line.
     const opened = this.#writing.then(async () => {
       const found: { readonly file: FileReader; readonly sizeBytes: number }[] = [];
       for (const path of [this.#olderPath, this.#path]) {
@@ -128,7 +138,10 @@ export class AuditLog {
     }
   }
 
-  /** Encodes the pending lines in slices. It stops pausing when new lines pile up meanwhile. */
+  /**
+   * Removes the pending lines from the queue and encodes them. It pauses for other work in between,
+   * unless too many new lines pile up meanwhile.
+   */
   async #takePending(): Promise<Uint8Array> {
     const { scheduler } = this.#options.host;
     const pending = this.#pending;
@@ -166,7 +179,7 @@ export class AuditLog {
   async #rotate(): Promise<void> {
     const isRead = this.#readers > 0;
     await this.#options.host.disk.rename(this.#path, this.#olderPath).catch((error) => {
-      // Windows may refuse to replace a file under its reader. The next write tries again.
+      // Windows may refuse to replace a file that is being read. The next write tries again.
       if (!isRead) throw error;
     });
   }
@@ -190,7 +203,8 @@ export class AuditLog {
     }
     this.#isTorn = tail !== "" && !tail.endsWith("\n");
     const last = Number([...tail.matchAll(/"index":(\d+)\}\n/g)].at(-1)?.[1] ?? 0);
-    // The torn line may be one of that entry: better twice than never.
+    // The incomplete line may belong to the last entry, so write that entry's lines again.
+    // Duplicates are better than a gap.
     return this.#index = this.#isTorn ? Math.max(0, last - 1) : last;
   }
 
@@ -221,7 +235,10 @@ function detailOf(change: AuthChange): object {
 const FILE_BYTES_MAX = 33_554_432;
 const BACKLOG_BYTES = FILE_BYTES_MAX / 8;
 const PIECE_BYTES = 65_536;
-/** Bytes between two syncs. Else the rename flushes the whole file, and syncs of the log wait for that. */
+/**
+ * The audit log is synced after this many bytes. Otherwise the rename at a rotation would flush the
+ * whole file, and syncs of the Raft log would wait for that.
+ */
 const SYNC_BYTES = 1_048_576;
-/** The usual size of a line without its action. */
+/** The typical size of an audit line without its action, for estimating the size of pending lines. */
 const LINE_BYTES = 160;

@@ -1,38 +1,46 @@
-// Decides whether one set of a node's certificates works: by the rules, and then by a handshake.
-// The handshake finds what Deno's TLS cannot use, such as a key on Ed448 or secp256k1, RSA of 1,024 bits,
-// or an RSA-PSS signature whose salt is longer than its hash.
+// Decides whether one set of a node's certificates works: first by static checks of the chain, and
+// then by a trial handshake. The handshake finds what Deno's TLS cannot use, such as a key on Ed448
+// or secp256k1, RSA of 1,024 bits, or an RSA-PSS signature whose salt is longer than its hash.
 
 import { CertificateChain, type CertificateUse } from "../config/certificate_check.ts";
 import type { Certificates } from "../config/credential_files.ts";
 import type { Clock } from "../host/host.ts";
 
-/** Runs a handshake of a node with itself, and rejects if it fails. */
+/** Tests certificates with a TLS handshake of the node with itself, and rejects if that fails. */
 export type Handshake = (certificates: Certificates, options: {
-  /** Whether the client's side shows the certificate, too. */
+  /** Whether the client side of the handshake also presents the certificate, as in mutual TLS. */
   readonly isClient: boolean;
-  /** The CAs of the client's side, in PEM; null if they are unknown, so that only the key is tried. */
+  /**
+   * The CAs that the client side trusts, in PEM; null if they are unknown, so that only the key is
+   * tested.
+   */
   readonly trusted: string | null;
   readonly signal: AbortSignal;
 }) => Promise<void>;
 
-/** Dependencies of a validator. */
 export interface ValidatorOptions {
   readonly use: CertificateUse;
   readonly clock: Clock;
-  /** Null to apply only the rules. */
+  /** Runs the trial handshake; null to rely on the static checks of the chain alone. */
   readonly handshake: Handshake | null;
-  /** Called when a handshake has changed the result. */
+  /** Called when a finished handshake has changed the `CertificateStatus`. */
   readonly onChange: () => void;
 }
 
-/** The result so far. It is `pending` until the first handshake has ended. */
+/**
+ * Whether a node's certificates are usable. It is `pending` until the first trial handshake has
+ * ended.
+ */
 export type CertificateStatus =
   | { readonly kind: "pending" | "passed" }
   | { readonly kind: "failed"; readonly reason: string };
 
 const HANDSHAKE_MS_MAX = 10_000;
 
-/** Keeps what the checks of each second need not repeat: signatures, and a handshake that succeeded. */
+/**
+ * Checks one set of certificates. The check runs every second, so the validator remembers the
+ * costly results: verified signatures, and a trial handshake that has succeeded.
+ */
 export class CertificateValidator implements Disposable {
   readonly certificates: Certificates;
   readonly chain: CertificateChain;
@@ -47,7 +55,11 @@ export class CertificateValidator implements Disposable {
     this.#options = options;
   }
 
-  /** Returns the result for now. It repeats a handshake that has failed, whose cause may pass. */
+  /**
+   * Returns whether the certificates are usable now. Unless a trial handshake has passed or is
+   * running, it starts one in the background, since the cause of an earlier failure may be
+   * temporary.
+   */
   check(): CertificateStatus {
     const { use, clock, handshake } = this.#options;
     const reason = this.chain.faultFor(use, clock.dateMs());

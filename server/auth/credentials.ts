@@ -19,7 +19,7 @@ import { hashOf, memberTokenOf } from "./tokens.ts";
 import { repeat } from "../host/clock.ts";
 import type { Clock, Timer } from "../host/host.ts";
 
-/** The content of the files. */
+/** The credentials that are read from files, by the names that events use for them. */
 interface Content {
   certificates: Certificates | null;
   secret: readonly string[];
@@ -28,43 +28,53 @@ interface Content {
 
 type Secrets = Omit<Content, "certificates">;
 
-/** Dependencies of the credentials. */
 export interface CredentialsOptions {
   readonly clock: Clock;
-  /** Tries the certificates that keep the rules. Without it, the rules alone decide. */
+  /** Tests certificates that pass the static checks. Without it, those checks alone decide. */
   readonly handshake?: Handshake;
-  /** Receives reloads and faults. */
+  /** Receives an event when credentials are reloaded, cannot be reloaded, or are faulty. */
   readonly onEvent?: (event: NodeEvent) => void;
 }
 
-/** The state of a node's credentials. */
+/** The state of a node's certificates, secret and root token, for status and metrics. */
 export interface CredentialGauges {
   /** The certificate of the chain that expires first; null without TLS. */
   readonly certificate: ChainExpiry | null;
-  /** The credentials whose new files the node cannot use. */
+  /** The kinds of credentials, such as "secret", whose changed files the node could not load. */
   readonly unusable: readonly string[];
-  /** The faults of the credentials that it uses. */
+  /** Problems of the credentials that are in use, one message each. */
   readonly faults: readonly string[];
   readonly requiresTls: boolean;
 }
 
-/** Reads the files once a second: a watcher would miss the links that Kubernetes replaces. */
+/**
+ * Holds a node's certificates, secrets and root token, and reloads their files once a second. It
+ * polls because a file watcher would miss the symbolic links that Kubernetes replaces.
+ */
 export class Credentials implements Disposable {
-  /** The connections that the node serves; null without a certificate. */
+  /** Whether TLS is optional, required or mutual on this node; null without a certificate. */
   readonly tlsMode: TlsMode | null;
   readonly #readers: { readonly [Part in keyof Content]: () => Content[Part] };
   readonly #content: Secrets;
   readonly #onEvent: (event: NodeEvent) => void;
   readonly #timer: Pick<Timer, "cancel"> | undefined;
-  /** The last problem of each part, which is reported once. */
+  /**
+   * The last reload error of each kind of credential, so that the same error is reported only once.
+   */
   readonly #problems = new Map<keyof Content, string>();
   readonly #watchers: ((certificates: Certificates) => void)[] = [];
   readonly #validatorOptions: ValidatorOptions;
   /** The certificates in use; null without TLS. */
   #inUse: CertificateValidator | null;
-  /** The last certificates that the node has read and not taken. */
+  /**
+   * The newest certificates that were read but are not in use, because their check is pending or
+   * failed.
+   */
   #renewal: CertificateValidator | null = null;
-  /** The faults of the credentials in use, each of which is reported once. */
+  /**
+   * The problems of the credentials in use that were already reported, so that none is reported
+   * twice.
+   */
   #faults: readonly string[] = [];
   #vouched: ReadonlyMap<string, string> | null = null;
 
@@ -91,7 +101,7 @@ export class Credentials implements Disposable {
     }
   }
 
-  /** The certificates; another object after each change, and null without TLS. */
+  /** The certificates in use; null without TLS. Each change gives a new object. */
   get certificates(): Certificates | null {
     return this.#inUse?.certificates ?? null;
   }
@@ -103,7 +113,7 @@ export class Credentials implements Disposable {
     return { certificate, unusable: [...this.#problems.keys()], faults: this.#faults, requiresTls };
   }
 
-  /** The secrets that the node accepts. It uses the first. */
+  /** The cluster secrets that the node accepts from peers. It authenticates itself with the first. */
   get secrets(): readonly string[] {
     return this.#content.secret;
   }
@@ -113,7 +123,10 @@ export class Credentials implements Disposable {
     return this.#content["root token"] !== null;
   }
 
-  /** The credentials of the tokens that follow from the files, by hash. */
+  /**
+   * Maps the hash of each token that the node knows from its own settings (root token, member
+   * tokens) to the built-in credential that it stands for.
+   */
   get vouched(): ReadonlyMap<string, string> {
     const { secret: secrets, "root token": root } = this.#content;
     return this.#vouched ??= new Map([
@@ -123,12 +136,15 @@ export class Credentials implements Disposable {
     ]);
   }
 
-  /** Whether the node sends nothing without TLS. */
+  /** Whether the node uses TLS for all connections, because its mode is `required` or `mutual`. */
   get requiresTls(): boolean {
     return this.tlsMode === "required" || this.tlsMode === "mutual";
   }
 
-  /** Returns a URL with the scheme that the node uses: the log may have one from before TLS. */
+  /**
+   * Changes `http:` or `ws:` in a URL to its TLS form if the node requires TLS. A member's URL in
+   * the log may date from before TLS was turned on.
+   */
   secured(url: string): string {
     return this.requiresTls ? url.replace(/^(http|ws):/, "$1s:") : url;
   }
@@ -138,7 +154,10 @@ export class Credentials implements Disposable {
     this.#watchers.push(onChange);
   }
 
-  /** Reads the files. A part whose files cannot be used stays as it is. */
+  /**
+   * Reads the credential files again. If one kind of credential cannot be loaded, its old value
+   * stays.
+   */
   reload(): void {
     for (const what of ["certificates", "secret", "root token"] as const) {
       try {
@@ -179,9 +198,9 @@ export class Credentials implements Disposable {
     }
     const renewal = this.#renewal;
     const result = renewal.check();
-    // The end of the handshake causes the next reload.
+    // When the trial handshake ends, it triggers another reload.
     if (result.kind === "pending") return;
-    // If the old certificates are refused, too, there is nothing to keep.
+    // Keep the old certificates only if they still work. If both sets fail, switch to the new one.
     if (result.kind === "failed" && this.#fault() === null) throw new Error(result.reason);
     this.#inUse?.[Symbol.dispose]();
     this.#inUse = renewal;
@@ -196,12 +215,16 @@ export class Credentials implements Disposable {
     return result?.kind === "failed" ? result.reason : null;
   }
 
-  /** Warns and goes on: a node that runs takes corrected files, and one that has ended does not. */
+  /**
+   * Reports new problems of the credentials in use. The node keeps running, because only a running
+   * node can pick up corrected files.
+   */
   #reportFaults(): void {
     const fault = this.#fault();
     const faults = [
       ...fault === null ? [] : [`Others will refuse the certificate of this node: ${fault}`],
-      // Earlier releases use the white space, so a node that trimmed it could not connect to them.
+      // Earlier releases treat the white space as part of the secret, so a node that trimmed it
+      // could not connect to them.
       ...this.secrets.some((secret) => secret !== secret.trim()) ? [SPACE_IN_SECRET] : [],
     ];
     for (const reason of faults) {

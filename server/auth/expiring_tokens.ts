@@ -1,13 +1,15 @@
-// Finds the tokens that are near the end of their life.
+// Finds the access tokens that are about to expire.
 //
-// The store keeps no date of creation, so a node counts a life from when it first sees the token. A
-// restart would thus end a warning. So a token with over a day left at the start counts as long-lived.
+// The store does not record when a token was created, so a node measures a token's lifetime from
+// when it first sees the token. After a restart the lifetime would look shorter, which would end a
+// warning. Therefore a token that has more than a day left when the node starts counts as
+// long-lived.
 
 import type { AuthToken } from "@raftkv/core/kv";
 import type { Guard } from "./guard.ts";
 
 const DAY_MS = 86_400_000;
-/** The last part of a life, in which a token counts as expiring. */
+/** A token counts as expiring during this last fraction of its lifetime, up to `WARNING_MS_MAX`. */
 const WARNING_PART = 0.1;
 const WARNING_MS_MAX = 7 * DAY_MS;
 
@@ -17,20 +19,20 @@ export interface ExpiringToken {
   readonly leftMs: number;
 }
 
-/** Follows the tokens of one node. */
+/** Tracks the access tokens that a node knows, in order to warn about those that expire soon. */
 export class ExpiringTokens {
   readonly #guard: Guard;
   #generation: object | null = null;
-  /** The tokens that expire, by hash. */
+  /** The tokens that have an expiry date, by hash, each with its estimated lifetime. */
   #known = new Map<string, AuthToken & { readonly lifeMs: number }>();
 
-  /** @param guard It must know the tokens in the recovered log already. */
+  /** @param guard Must already know the tokens in the recovered log. */
   constructor(guard: Guard) {
     this.#guard = guard;
     this.review();
   }
 
-  /** Notes the new tokens, and forgets those that are gone. */
+  /** Updates the tracked tokens: adds new ones, and forgets those that were removed. */
   review(): void {
     const auth = this.#guard.pendingAuth ?? this.#guard.auth;
     if (auth.generation === this.#generation) return;
@@ -42,7 +44,7 @@ export class ExpiringTokens {
       const known = this.#known.get(token.hash);
       const leftMs = token.expiresMs - dateMs;
       const estimateMs = isStart && leftMs > DAY_MS ? Infinity : leftMs;
-      // A certificate that is bound again has the same hash.
+      // A certificate that is given roles again keeps its hash, so compare the expiry date too.
       const lifeMs = known?.expiresMs === token.expiresMs ? known.lifeMs : estimateMs;
       return [token.hash, { ...token, lifeMs }];
     }));

@@ -22,20 +22,24 @@ import { hashOf, TOKEN_PREFIX } from "./tokens.ts";
 export type GuardCredentials = Pick<Credentials, "vouched" | "hasRootToken">;
 
 /**
- * The credential of every short number, which a program under `raftkv lock` finds in RAFTKV_TOKEN. It
- * matches no access token, since those have at least 16 characters.
+ * The credential given to every token that is a short number. Such a token is probably the fencing
+ * token that a program under `raftkv lock` finds in RAFTKV_TOKEN. It matches no access token, since
+ * those have at least 16 characters.
  */
 const FENCING_TOKEN = hashOf("0");
 
-/** The checks of one node. */
+/** Authenticates the callers of one node, and checks their permissions. */
 export class Guard {
   readonly #source: AuthSource;
   readonly #credentials: GuardCredentials;
-  /** The hashes of recent tokens. */
+  /** A cache from recently seen tokens to their hashes. */
   readonly #hashes = new Map<string, string>();
-  /** The tokens and roles after the changes that a restarted node has in its log; null once they are applied. */
+  /**
+   * After a restart, the tokens and roles as they will be once the node has applied the auth
+   * changes in its log; null when there are none left to apply.
+   */
   pendingAuth: AuthReader | null = null;
-  /** Returns the date by which tokens expire. */
+  /** Returns the current time, in milliseconds since 1970, against which token expiry is checked. */
   readonly dateMs: () => number;
 
   constructor(
@@ -48,17 +52,20 @@ export class Guard {
     this.#credentials = credentials;
   }
 
-  /** The settings, roles and tokens. */
+  /** The auth settings, roles and tokens in the node's applied state. */
   get auth(): AuthReader {
     return this.#source.auth;
   }
 
-  /** Whether the node's state would admit callers that the node has refused before its restart. */
+  /**
+   * Whether the node has restarted and not yet applied the auth changes in its log. Its applied
+   * state might then admit callers that it refused before the restart.
+   */
   get isBehind(): boolean {
     return this.pendingAuth !== null;
   }
 
-  /** Whether the node's own settings require tokens. */
+  /** Whether the node is configured with a root token, which makes all requests need a token. */
   get hasRootToken(): boolean {
     return this.#credentials.hasRootToken;
   }
@@ -68,13 +75,20 @@ export class Guard {
     return this.auth.isEnabled || this.hasRootToken || this.isBehind;
   }
 
-  /** Returns the credential of a request: that of its token, else that of its verified certificate. */
+  /**
+   * Returns the credential that identifies a request's caller: the hash of its bearer token if it
+   * has one, otherwise one for the common name of its verified certificate. Empty for an anonymous
+   * caller.
+   */
   credentialOf(token: string | undefined, commonName: string | null = null): string {
     if (token !== undefined) return this.#credentialOfToken(token);
     return commonName === null ? "" : certificateCredential(commonName) ?? "";
   }
 
-  /** An open cluster ignores tokens of others, such as a proxy's. */
+  /**
+   * Returns the hash of a token. While authentication is off, a token that is not RaftKV's own,
+   * such as one meant for a proxy, is ignored and gives the empty credential.
+   */
   #credentialOfToken(token: string): string {
     if (token.length > TOKEN_LENGTH_MAX) return "";
     let hash = this.#hashes.get(token);
@@ -88,7 +102,11 @@ export class Guard {
       : "";
   }
 
-  /** Returns a caller as the store knows it. The node's files are asked each time, since they change. */
+  /**
+   * If the caller's token is the root token or a member token, replaces its hash with the built-in
+   * credential that the store understands. It is looked up on each call, since the token files may
+   * change.
+   */
   vouchFor(caller: Caller): Caller {
     const credential = this.#credentials.vouched.get(caller.credential);
     return credential === undefined ? caller : { ...caller, credential };
@@ -99,16 +117,20 @@ export class Guard {
     return this.auth.token(this.vouchFor(caller).credential, this.dateMs());
   }
 
-  /** Returns the failure of a caller that lacks a permission, if requests need a token. */
+  /**
+   * Returns the error for a caller that lacks one of the `needed` permissions; null if the caller
+   * has them all, or authentication is off.
+   */
   check(caller: Caller, needed: readonly Permission[]): ApiError | null {
     return this.isEnforced ? this.checkAsIfEnforced(caller, needed) : null;
   }
 
-  /** Returns the failure that a caller would get if requests needed a token. */
+  /** Like `check`, but also checks the permissions while authentication is off. */
   checkAsIfEnforced(caller: Caller, needed: readonly Permission[]): ApiError | null {
     const { credential } = this.vouchFor(caller);
     if (this.pendingAuth !== null && !Object.values(VOUCHED).includes(credential)) {
-      // The log may not be committed. That will do for status and metrics, which an outage needs most.
+      // The pending auth changes may not be committed. They are good enough for status and metrics,
+      // which are needed most in an outage; other requests are refused.
       const isLooking = needed.length === 1 &&
         needed.every((each) =>
           each.kind === "token" || (each.kind === "right" && each.right === "metrics")
@@ -142,7 +164,10 @@ function whyUnknown(credential: string): string {
     }.`;
 }
 
-/** Names only what the request has named. */
+/**
+ * Describes a missing permission for an error message. It reveals no key that the request did not
+ * name.
+ */
 function describe(lacking: Exclude<Permission, { kind: "token" }>): string {
   switch (lacking.kind) {
     case "right":

@@ -1,4 +1,5 @@
-// Admits callers to a node whose state machine has no roles and tokens. The node's own settings decide.
+// Authenticates callers on a node with a custom state machine. Such a machine has no roles and
+// tokens, so the node's own settings decide.
 
 import { ApiError } from "@raftkv/core/api";
 import { AuthTable } from "@raftkv/core/internal";
@@ -7,10 +8,13 @@ import type { Credentials } from "./credentials.ts";
 import { Guard } from "./guard.ts";
 import { hashOf, memberTokenOf } from "./tokens.ts";
 
-/** The credential of a node without a secret. Anybody can compute it. */
+/** The hash of the member token that nodes without a secret send. Anybody can compute it. */
 const VISITOR = hashOf(memberTokenOf());
 
-/** Gives all rights to the root token and to the cluster's secret, whose holder could be a member. */
+/**
+ * The guard of a node with a custom state machine. It gives all rights to the root token, and to
+ * the cluster's secret, since whoever has the secret could act as a member anyway.
+ */
 export class MachineGuard extends Guard {
   readonly #credentials: Credentials;
 
@@ -26,12 +30,12 @@ export class MachineGuard extends Guard {
     this.#credentials = credentials;
   }
 
-  /** Whether a caller shows only the token of nodes without a secret. */
+  /** Whether the caller has sent the publicly known member token of nodes that have no secret. */
   isVisitor({ credential }: Caller): boolean {
     return credential === VISITOR;
   }
 
-  /** The failure of a caller that the node does not know. */
+  /** The `unauthenticated` error for a caller that has neither the root token nor the secret. */
   get refusal(): ApiError {
     const { hasRootToken, secrets } = this.#credentials;
     return new ApiError(
@@ -51,7 +55,8 @@ export class MachineGuard extends Guard {
 function vouchedBy({ vouched, secrets, hasRootToken }: Credentials): ReadonlyMap<string, string> {
   const all = new Map(vouched);
   for (const secret of secrets) all.set(hashOf(secret), VOUCHED.root);
-  // Such nodes listen on loopback only, where any process may connect as a peer. They join and heal.
+  // Nodes without a secret listen only on loopback, where any process may connect as a peer anyway.
+  // They need the rights of a member in order to join and heal.
   if (secrets.length === 0 && !hasRootToken) all.set(VISITOR, VOUCHED.member);
   return all;
 }

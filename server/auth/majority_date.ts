@@ -1,17 +1,20 @@
-// The date by which a node creates and checks tokens.
+// The wall-clock time that a node uses to create tokens and check their expiry.
 
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";
 import type { ReceivedReport } from "@raftkv/core/replica";
 import type { Clock } from "../host/host.ts";
 
-/** The members of a cluster, and their clocks. */
+/** The members of a cluster, and the clock readings that they have reported. */
 export interface MemberClocks {
   readonly configuration: Configuration;
   readonly reports: ReadonlyMap<NodeId, Pick<ReceivedReport, "timeMs" | "receivedMs" | "skewMs">>;
 }
 
-/** Returns the node's own date, unless a quorum is ahead of it or behind it: then the nearest of theirs. */
+/**
+ * Returns the node's own wall-clock time, unless the clocks of a quorum are all ahead of it, or all
+ * behind it, by more than `CLOCK_SKEW_MS_MAX`. Then it returns the closest time of that quorum.
+ */
 export function majorityDateMs(
   { configuration, reports }: MemberClocks,
   clock: Clock,

@@ -3,7 +3,10 @@
 import { createHash, createHmac } from "node:crypto";
 import type { Host } from "../host/host.ts";
 
-/** Begins the tokens that a cluster makes, so that scanners of secrets can find them. */
+/**
+ * The prefix of the access tokens that a cluster generates, so that secret scanners can recognize
+ * them.
+ */
 export const TOKEN_PREFIX = "rkv_";
 
 /** Returns a token of 256 random bits. */
@@ -16,7 +19,10 @@ export function hashOf(token: string): string {
   return createHash("sha256").update(token).digest("base64url");
 }
 
-/** Returns the token with which a node asks others over HTTP. It does not reveal the secret. */
+/**
+ * Derives the bearer token for HTTP requests between members from the cluster secret, which the
+ * token does not reveal.
+ */
 export function memberTokenOf(secret = ""): string {
   return `member_${createHmac("sha256", secret).update("raftkv member token").digest("base64url")}`;
 }
@@ -26,7 +32,10 @@ export function bearerIn(header: string | undefined): string | undefined {
   return header === undefined ? undefined : /^bearer +(\S+)$/i.exec(header)?.[1];
 }
 
-/** Returns an id that is fit for logs, or an empty one. */
+/**
+ * Returns a client's request id if it is safe to log (1 to 128 visible ASCII characters); otherwise
+ * "".
+ */
 export function requestIdOf(given: unknown): string {
   return typeof given === "string" && /^[!-~]{1,128}$/.test(given) ? given : "";
 }

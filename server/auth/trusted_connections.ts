@@ -1,17 +1,20 @@
-// The connections, incoming and outgoing, whose other side has shown a certificate that the node's CAs
-// accept. When the CAs change, each is judged again.
+// Tracks the incoming and outgoing connections whose peer has presented a certificate that the
+// node's CAs accept. When the CAs change, each connection is checked again.
 
 import { type Shown, Trust, type TrustDecision } from "@raftkv/transport/internal";
 import type { Host } from "../host/host.ts";
 import type { Credentials } from "./credentials.ts";
 
-/** A connection after its handshake. */
+/** A TLS connection whose handshake is complete, with the certificates that the peer presented. */
 export interface CertifiedConnection extends Shown {
-  /** Ends it at once. */
+  /** Closes the connection at once. */
   readonly end: () => void;
 }
 
-/** Judges connections by the CAs and the date of now. */
+/**
+ * Verifies peer certificates against the current CAs and date, and closes accepted connections that
+ * are no longer trusted after the CAs change.
+ */
 export class TrustedConnections {
   readonly #host: Pick<Host, "clock" | "scheduler">;
   readonly #open = new Set<CertifiedConnection>();
@@ -30,24 +33,30 @@ export class TrustedConnections {
     });
   }
 
-  /** Judges the certificates of a peer. */
+  /** Decides whether the certificates that a peer presented are trusted now. */
   judge(shown: Shown): TrustDecision {
     return this.#trust.judge(shown, this.#host.clock.dateMs());
   }
 
-  /** Judges a connection. One that is accepted is kept until {@linkcode TrustedConnections.forget}. */
+  /**
+   * Decides whether a connection's certificates are trusted. An accepted connection is tracked
+   * until {@linkcode TrustedConnections.forget}, and checked again if the CAs change.
+   */
   admit(connection: CertifiedConnection): TrustDecision {
     const decision = this.judge(connection);
     if (decision.kind === "accepted") this.#open.add(connection);
     return decision;
   }
 
-  /** Drops a connection that has ended. */
+  /** Stops tracking a connection that has closed. */
   forget(connection: CertifiedConnection): void {
     this.#open.delete(connection);
   }
 
-  /** Works in slices: each of thousands of connections may have a signature of its own. */
+  /**
+   * Closes the connections that the current CAs no longer accept. It pauses for other work in
+   * between, since thousands of connections may each need a signature check.
+   */
   async #endRefused(): Promise<void> {
     const { scheduler } = this.#host;
     for (const connection of [...this.#open]) {

@@ -1,5 +1,8 @@
-// The directory of a node's scheduled backups. It knows which files are of the node's store and its
-// history, and deletes only those.
+// The directory of a node's scheduled backups. It tells the backups of the node's own store from
+// others, and deletes only its own.
+//
+// A backup is "of a lost history" if it has the id of the node's store, but the store was rolled
+// back since and no longer has all the writes in that backup.
 
 import { join } from "node:path";
 import { DecodeError } from "@raftkv/core/codec";
@@ -40,37 +43,41 @@ export interface BackedUpMachine {
   verifier(): StateRestorer;
 }
 
-/** Dependencies of the directory. */
 export interface BackupDirectoryOptions {
-  /** Its path. */
   readonly directory: string;
   readonly host: Host;
   readonly machine: BackedUpMachine;
   readonly contents: ContentStatus;
-  /** Abandons the file that is being written or read. */
+  /** Aborts the backup that is being written or read. */
   readonly signal: AbortSignal;
-  /** Called whenever the disk has responded. */
+  /** Called whenever a disk operation has completed, so that a hung disk can be detected. */
   readonly onProgress: () => void;
-  /** Called once for a backup that was good when it was written, and does not load. */
+  /** Called once for each backup file that is found to be corrupt or cannot be decoded. */
   readonly onDamaged: (error: Error) => void;
 }
 
-/** The verifier of a state that the node cannot check: the digest of a backup decides. */
+/**
+ * A verifier that accepts any state, for backups that the node cannot decode. Only the digest of
+ * such a backup is checked.
+ */
 export const TRUSTING: StateRestorer = { push() {}, finish() {} };
 
-/** The facts that a node has learned about a file. */
+/** What a node has learned about one backup file. */
 interface Examined {
-  /** The point in its header; undefined if that is damaged. */
+  /** The log position and history in the backup's header; undefined if the header is corrupt. */
   readonly point: SnapshotPoint | undefined;
-  /** The monotonic time at which the node first saw it. */
+  /** The monotonic time at which the node first saw the file. */
   readonly seenMs: number;
-  /** Its relation to the history of the node's store, once the node has compared them. */
+  /** Whether the node's store continues this backup or has lost its history; unset until compared. */
   relation?: Relation;
-  /** Its size when it last loaded. */
+  /** The size of the file when it was last verified successfully. */
   soundBytes?: number;
 }
 
-/** The scheduled backups in one directory. Its asynchronous methods are called one at a time. */
+/**
+ * Lists, writes, verifies and deletes the scheduled backups in one directory. Its asynchronous
+ * methods must be called one at a time.
+ */
 export class BackupDirectory {
   readonly #options: BackupDirectoryOptions;
   #listed: readonly ScheduledBackup[] = [];
@@ -78,26 +85,33 @@ export class BackupDirectory {
   readonly #written = new Set<string>();
   /** The files whose headers the node has read, by path. */
   readonly #examined = new Map<string, Examined>();
-  /** The paths of the backups that the directory marks as of a lost history. */
+  /**
+   * The paths of the backups that have a `.lost` marker file, because the store was rolled back
+   * since.
+   */
   #marked: ReadonlySet<string> = new Set();
   readonly #damaged = new Set<string>();
-  /** The file that was read and found good since the last listing. */
+  /** The path of the backup that was most recently verified since the directory was last listed. */
   #verified: string | null = null;
 
   constructor(options: BackupDirectoryOptions) {
     this.#options = options;
   }
 
-  /** The backups that are certainly of this store and not ahead of it, the latest last. */
+  /**
+   * The backups that certainly belong to this store and are not ahead of its revision, oldest
+   * first.
+   */
   get own(): readonly ScheduledBackup[] {
     const { revision } = this.#options.machine;
     return this.#listed.filter((backup) => this.#isOfStore(backup) && backup.revision <= revision);
   }
 
   /**
-   * The own backups that later ones replace. The first one stays while it proves that backups without an id
-   * are of a lost store: nothing else does once this store has passed their revision. A file that the node
-   * cannot read stays, too.
+   * The backups of this store that take part in rotation, so that newer ones may replace them.
+   * Files that the node cannot read are left out. So is the oldest backup while it proves that
+   * backups without a store id belong to a lost store: once this store has passed their revision,
+   * nothing else proves that.
    */
   get rotated(): readonly ScheduledBackup[] {
     const { others } = this;
@@ -107,7 +121,10 @@ export class BackupDirectory {
       : own;
   }
 
-  /** The backups of other stores, of a lost history, and those whose store is uncertain. */
+  /**
+   * The backups that are not certainly this store's: those of other stores, those from before a
+   * rollback, and those whose store is unknown.
+   */
   get others(): readonly ScheduledBackup[] {
     return this.#listed.filter((backup) => !this.#isOfStore(backup));
   }
@@ -117,7 +134,7 @@ export class BackupDirectory {
     return this.#damaged.has(path);
   }
 
-  /** Reads the names of the files, and the headers of new ones. */
+  /** Lists the directory again, and reads the headers of new backup files. */
   async list(): Promise<void> {
     const { host, directory, onProgress } = this.#options;
     this.#verified = null;
@@ -142,12 +159,18 @@ export class BackupDirectory {
     }
   }
 
-  /** Whether a backup with the store's id awaits {@linkcode BackupDirectory.compareWith}. */
+  /**
+   * Whether a backup that has this store's id has not yet been checked by
+   * {@linkcode BackupDirectory.compareWith}.
+   */
   get needsComparison(): boolean {
     return this.#uncompared.length > 0;
   }
 
-  /** Compares new backups with the store's state after a linearizable read that followed the listing. */
+  /**
+   * Determines for each newly found backup whether the store still continues its history. `store`
+   * must come from a linearizable read that began after the directory was listed.
+   */
   compareWith(store: StoreView): void {
     for (const { path, revision } of this.#uncompared) {
       const examined = this.#examined.get(path)!;
@@ -157,8 +180,9 @@ export class BackupDirectory {
   }
 
   /**
-   * Marks the backups of a lost history, and deletes all other marks. The proof does not last: the store
-   * passes their revision, and records only its recent terms.
+   * Creates a `.lost` marker file for each backup that holds writes which the store has lost in a
+   * rollback, and deletes all other markers. The markers are needed because the evidence
+   * disappears: the store passes the backup's revision again, and records only its recent terms.
    */
   async updateMarks(): Promise<void> {
     const { host: { disk }, directory, onProgress } = this.#options;
@@ -175,7 +199,10 @@ export class BackupDirectory {
     this.#marked = lost;
   }
 
-  /** Reads backups from the last one back until one loads. It reads a file again if its size changes. */
+  /**
+   * Verifies backups, newest first, until one is intact. A file that has passed before is read
+   * again only if its size has changed.
+   */
   async verifyLatest(backups: readonly ScheduledBackup[]): Promise<void> {
     for (const backup of backups.toReversed()) {
       const examined = this.#examined.get(backup.path);
@@ -193,7 +220,10 @@ export class BackupDirectory {
     }
   }
 
-  /** Creates the directory if it is missing, and returns the path for the next backup's draft. */
+  /**
+   * Creates the directory if it is missing, and returns a temporary path for writing the next
+   * backup.
+   */
   newDraft(): Promise<string> {
     return prepareDraft(this.#options.directory, this.#options.host);
   }
@@ -236,17 +266,20 @@ export class BackupDirectory {
   }
 
   /**
-   * Returns the backups that the node may delete, damaged ones first and then the oldest: all of this store
-   * but the latest that loads. It reads that one, since a file may have been damaged after it was written.
+   * Returns the backups that the node may delete, corrupt ones first and then the oldest. These are
+   * the backups in `rotated`, except the newest one that is intact. That one is read again to make
+   * sure, since a file may become corrupt after it was written.
    *
-   * The members may differ without knowing it yet, so the last backup from before their last agreement stays,
-   * too, or the oldest if the node knows of none. It goes only for `space`, last, and while no difference stands.
+   * The members' contents may differ without anybody knowing it yet. So the newest backup from
+   * before the last successful comparison of contents is kept too, or the oldest backup if there is
+   * no such one. It is returned only for the purpose `space`, last in the list, and only while no
+   * difference is known.
    */
   async expendable(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
     try {
       return await this.#expendableAsListed(purpose);
     } catch (error) {
-      // Another member has rotated since the listing, which then proves nothing.
+      // Another member has deleted backups since the listing, so the listing cannot be trusted.
       if (error instanceof BackupGoneError) return [];
       throw error;
     }
@@ -263,7 +296,8 @@ export class BackupDirectory {
     const mayStay = (backup: ScheduledBackup) =>
       backup === latestFirst[0] || (keepsAgreed && backup === agreedFirst[0]);
     if (own.every((backup) => mayStay(backup) && !this.isDamaged(backup))) return [];
-    // A process that was killed may have left the latest with a name that a power cut takes away.
+    // A killed process may not have synced the directory, so a power cut could still lose the
+    // newest backup. Sync before older ones are deleted.
     await host.disk.syncDirectory(directory);
     const latest = await this.#firstGood(latestFirst);
     if (latest === undefined) return [];
@@ -290,7 +324,11 @@ export class BackupDirectory {
     return status?.sizeBytes ?? 0;
   }
 
-  /** No date decides this, since another member with another clock may have written the file. */
+  /**
+   * Whether a backup dates from before the last comparison in which all members had equal contents.
+   * It ignores the backup's timestamp, since another member with a different clock may have written
+   * the file.
+   */
   #precedesAgreement({ path, revision }: ScheduledBackup): boolean {
     const { agreement } = this.#options.contents;
     return agreement !== null && revision <= agreement.revision &&
@@ -317,7 +355,11 @@ export class BackupDirectory {
     });
   }
 
-  /** Lets a proof overrule the mark of a backup: the operator may have brought the newer disk back. */
+  /**
+   * Sets `isOfLostHistory` from the comparison with the store, if that was conclusive. The
+   * comparison overrules a `.lost` marker, because the operator may have brought the newer disk
+   * back.
+   */
   #withRelation(backup: ScheduledBackup): ScheduledBackup {
     const relation = this.#examined.get(backup.path)?.relation ?? "unknown";
     return relation === "unknown" ? backup : { ...backup, isOfLostHistory: relation === "other" };
@@ -331,7 +373,8 @@ export class BackupDirectory {
       this.#examined.set(path, { point, seenMs: clock.nowMs() });
       this.#damaged.delete(path);
     } catch (error) {
-      // The file is gone, or is of another user or a later release. The next listing tries again.
+      // The file is gone, belongs to another user, or is of a later release. The next listing tries
+      // again.
       if (!(error instanceof BackupDamagedError) || this.#examined.has(path)) return;
       this.#examined.set(path, { point: undefined, seenMs: clock.nowMs() });
       this.#onDamaged(path, error);
@@ -363,7 +406,10 @@ export class BackupDirectory {
     this.#options.onDamaged(error);
   }
 
-  /** Lets the node encode or decode each piece in a slice of the scheduler. */
+  /**
+   * Passes chunks through and pauses for the scheduler around each, so that encoding or decoding a
+   * backup does not block the thread.
+   */
   async *#paced(
     pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {

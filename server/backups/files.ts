@@ -1,4 +1,5 @@
-// Backups on a disk: writes a file that is whole or absent, and names and lists the files of a schedule.
+// Backup files on a disk: writes a file atomically, and names and lists the files of scheduled
+// backups.
 
 import { dirname, join } from "node:path";
 import { type BackupHeader, BackupReader } from "@raftkv/storage/backup";
@@ -6,9 +7,11 @@ import { SYNC_BYTES } from "@raftkv/storage/internal";
 import type { Disk, Host } from "../host/host.ts";
 
 /**
- * Writes a file that only its owner can read. It gets its name once it is complete, synced and verified.
+ * Writes a backup file that only its owner can read. The file is renamed to `path` only once it is
+ * complete, synced and verified.
  *
- * @param options `draft` is its path until then. `verify` reads it back, and rejects to refuse it.
+ * @param options `draft` is the temporary path. `verify` receives the written file's content, and
+ *   rejects if that is not valid.
  * @returns The result of `verify`.
  */
 export async function writeBackup<Verified>(
@@ -49,10 +52,17 @@ async function writeSynced(
   await file.sync();
 }
 
-/** A file was deleted before it was read, as by another member that shares the directory. */
+/**
+ * A backup file was deleted before it could be read, for example by another member that shares the
+ * directory.
+ */
 export class BackupGoneError extends Error {}
 
-/** Reads a file in pieces. */
+/**
+ * Reads a file in chunks.
+ *
+ * @throws {BackupGoneError} if the file does not exist
+ */
 export async function* piecesOf(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
   using file = await disk.openReader(path);
   if (file === null) throw new BackupGoneError("Cannot verify the backup: Its file is gone");
@@ -67,7 +77,7 @@ export async function* piecesOf(disk: Disk, path: string): AsyncGenerator<Uint8A
 /**
  * Reads the header of a backup.
  *
- * @throws {BackupDamagedError} if it is damaged
+ * @throws {BackupDamagedError} if it is corrupt
  */
 export async function readHeader(disk: Disk, path: string): Promise<BackupHeader> {
   const reader = new BackupReader(path, () => {});
@@ -77,7 +87,7 @@ export async function readHeader(disk: Disk, path: string): Promise<BackupHeader
       if (reader.header !== null) break;
     }
   } catch (error) {
-    // The header has a checksum of its own, so damage after it does not count.
+    // The header has a checksum of its own, so corruption after it does not count.
     if (reader.header === null) throw error;
   }
   return reader.header ?? reader.finish().header;
@@ -91,22 +101,34 @@ export interface ScheduledBackup {
   readonly path: string;
   /** The cluster whose state it holds. */
   readonly clusterId: string;
-  /** The store whose state it holds; null if that had no id yet. */
+  /** The id of the store that was backed up; null if the store had no id yet. */
   readonly storeId: string | null;
   /** The time at which it was taken, in milliseconds since 1970, rounded down to a second. */
   readonly takenAtMs: number;
-  /** The last revision in it. */
+  /** The revision of the store at the time of the backup. */
   readonly revision: number;
-  /** Whether a node has found that its store was set back, and does not continue this backup. */
+  /**
+   * Whether a node has found that the store was rolled back since this backup, so that the backup
+   * holds writes that the store no longer has.
+   */
   readonly isOfLostHistory?: boolean;
-  /** The time since which its store exists, if its header was read and records that. */
+  /**
+   * When the backed-up store began, in milliseconds since 1970; set if the backup's header was read
+   * and records it.
+   */
   readonly sinceMs?: number;
 }
 
-/** An empty file with this suffix after the name of a backup marks it as of a lost history. */
+/**
+ * Suffix of an empty marker file beside a backup. It says that the store was rolled back since, and
+ * no longer has all the writes in that backup.
+ */
 export const LOST_SUFFIX = ".lost";
 
-/** Returns the names of the backups that have a mark among `names`, whether or not they still exist. */
+/**
+ * Returns the names of the backups that have a `.lost` marker file among `names`, whether or not
+ * the backups still exist.
+ */
 export function markedAmong(names: readonly string[]): Set<string> {
   const marked = names.filter((name) => name.endsWith(LOST_SUFFIX))
     .map((name) => name.slice(0, -LOST_SUFFIX.length));
@@ -155,7 +177,7 @@ export function withStoreStart(
   return point?.history === undefined ? backup : { ...backup, sinceMs: point.history.sinceMs };
 }
 
-/** Orders backups by revision and then by time: a clock may be wrong. */
+/** Compares backups by revision, and only then by time, because a clock may be wrong. */
 export function byRevision(a: ScheduledBackup, b: ScheduledBackup): number {
   return a.revision - b.revision || a.takenAtMs - b.takenAtMs;
 }
@@ -164,8 +186,8 @@ const SCHEDULED_NAME =
   /^raftkv-(\d{8}T\d{6}Z)-(\d{1,16})-([\da-f]{1,64})(?:-([\da-f]{16}))?\.backup$/;
 
 /**
- * Creates a directory for scheduled backups if it is missing, and deletes drafts that a crash has left.
- * Returns the path of a new draft, which no other node with the same directory uses.
+ * Creates the directory for scheduled backups if it is missing, and deletes temporary files that a
+ * crash has left. Returns a new temporary path, which no other node that shares the directory uses.
  */
 export async function prepareDraft(
   directory: string,
@@ -184,5 +206,8 @@ export async function prepareDraft(
 
 const DRAFT_NAME = /^raftkv-[\da-f-]{36}\.partial$/;
 
-/** No node still works on a draft that it has not written to for so long. */
+/**
+ * A temporary backup file that was not written to for this long counts as abandoned, and is
+ * deleted.
+ */
 const DRAFT_AGE_MS_MAX = 1_800_000;

@@ -7,10 +7,13 @@ import type { BackupDirectory } from "./directory.ts";
 import type { ScheduledBackup } from "./files.ts";
 import { storesOf } from "./stores.ts";
 
-/** The most stores in a report to the peers. */
+/** The maximum number of other stores whose backups a node reports to its peers. */
 const STORES_MAX = 8;
 
-/** Returns the stores of other backups, the lost ones last. */
+/**
+ * Summarizes, store by store, the backups that are not the running store's, for status reports.
+ * Stores whose data seems to be lost come last.
+ */
 export function describeOthers(
   others: readonly ScheduledBackup[],
   { running, directory, dateMs }: {

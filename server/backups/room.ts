@@ -1,20 +1,22 @@
-// The space that backups may take. On the volume of the data directory, the log and the snapshots come
-// first. A node sets nothing aside for other nodes on that volume.
+// Computes how much disk space backups may take. If they share a volume with the data directory,
+// the log and the snapshots have priority. A node reserves nothing for other nodes on that volume.
 
 import type { Disk } from "../host/host.ts";
 import { sizeBytesOf } from "../monitor/disk_gauge.ts";
 
-/** The needs of a data directory. */
+/** The disk space that a node's data directory needs, which backups must leave free. */
 export interface DataNeeds {
-  /** Its path. */
   readonly directory: string;
-  /** The size to which it may grow. */
+  /** The size to which the data directory may grow. */
   readonly boundBytes: number;
-  /** Whether a write has found its disk full. */
+  /** Whether a write to the data directory has found the disk full. */
   readonly isFull: boolean;
 }
 
-/** Volumes of one pool, as in ZFS and btrfs, have different ids and about the same free space. */
+/**
+ * Two directories whose free space differs by at most this much are assumed to share it. Volumes of
+ * one ZFS or btrfs pool have different device ids, but about the same free space.
+ */
 const POOL_DIFFERENCE_BYTES_MAX = 1_048_576;
 
 /**

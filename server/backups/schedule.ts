@@ -21,13 +21,15 @@ import { describeOthers } from "./other_stores.ts";
 import { type DataNeeds, spareBytesIn } from "./room.ts";
 import { storesOf } from "./stores.ts";
 
-/** Dependencies of the schedule. */
 export interface ScheduledBackupsOptions extends BackupConfig {
   readonly service: Pick<ServingNode, "nodeId" | "clusterId" | "members">;
   readonly admin: Pick<AdminService, "capture">;
   readonly machine: BackedUpMachine;
   readonly contents: ContentStatus;
-  /** Returns the most bytes that a backup of the state takes, once that is captured. */
+  /**
+   * Returns an upper bound for the size of a backup. It is called after the state has been
+   * captured.
+   */
   readonly sizeBytesMax: () => number;
   /** Returns the needs of the data directory; null if the node has none. */
   readonly dataNeeds: () => DataNeeds | null;
@@ -35,18 +37,27 @@ export interface ScheduledBackupsOptions extends BackupConfig {
   readonly onEvent: (event: NodeEvent) => void;
 }
 
-/** The backups of one node. */
+/** Runs the backup schedule of one node: writes a backup in each interval, and deletes old ones. */
 export class ScheduledBackups {
   readonly #options: ScheduledBackupsOptions;
   readonly #directory: BackupDirectory;
   readonly #stopped = new AbortController();
   readonly #startedMs: number;
-  /** The time between the slots of two members, and between two attempts. */
+  /**
+   * The delay between the time slots of two members within an interval, and before a failed attempt
+   * is retried.
+   */
   readonly #slotMs: number;
-  /** Null until the node has caught up with a majority. Before that it may not know its store's id. */
+  /**
+   * Whether the store was restored from a backup, and when it began. Null until the node has caught
+   * up with a majority, since before that it may not know its store's id.
+   */
   #origin: Pick<RunningStore, "isRestored" | "sinceMs"> | null = null;
   #failure: string | null = null;
-  /** Whether backups were deleted for lack of space, and the directory has had too few since. */
+  /**
+   * Whether backups were deleted for lack of space, and the directory has had fewer than `keep`
+   * since.
+   */
   #isCutShort = false;
   /** The monotonic time at which the disk last responded. */
   #progressMs = 0;
@@ -76,14 +87,17 @@ export class ScheduledBackups {
     return { intervalMs, last, failure: this.#failure };
   }
 
-  /** The content of the directory; null until the node can tell its own backups from others. */
+  /**
+   * A summary of the backup directory for status reports; null until the node can tell its own
+   * backups from others.
+   */
   get directory(): BackupDirectoryJson | null {
     if (this.#origin === null) return null;
     const { service: { clusterId }, machine, directory, keep, host: { clock } } = this.#options;
     const { own } = this.#directory;
     const { storeId, revision } = machine;
     const running = { ...this.#origin, clusterId, storeId, revision, backups: own };
-    // Without an id, those are the backups of the members that share the directory.
+    // While the store has no id, such backups were written by members that share the directory.
     const isOfPeer = (backup: ScheduledBackup) =>
       storeId === null && backup.storeId === null && !areTwoClusters(backup, running) &&
       backup.takenAtMs >= this.#startedMs;
@@ -105,7 +119,10 @@ export class ScheduledBackups {
     };
   }
 
-  /** Calls {@linkcode ScheduledBackups.maybeSave} from now on. */
+  /**
+   * Starts the schedule: calls {@linkcode ScheduledBackups.maybeSave} after `delayMs`, and then
+   * periodically.
+   */
   start(delayMs = 0): void {
     this.#timer = this.#options.host.clock.setTimer(delayMs, () => {
       this.#running = this.maybeSave().then(() => {
@@ -117,7 +134,10 @@ export class ScheduledBackups {
     });
   }
 
-  /** Ends the schedule, and abandons a backup in progress. A disk that hangs delays it only briefly. */
+  /**
+   * Ends the schedule, and aborts a backup in progress. It waits at most `STOP_MS_MAX` for a hung
+   * disk.
+   */
   async stop(): Promise<void> {
     this.#stopped.abort();
     this.#timer?.cancel();
@@ -127,7 +147,10 @@ export class ScheduledBackups {
     timer.cancel();
   }
 
-  /** Saves a backup if one is due. Returns whether it did; a failure becomes a part of the state. */
+  /**
+   * Saves a backup if one is due, and returns whether it did. It does not throw: a failure is
+   * recorded in `state`.
+   */
   async maybeSave(): Promise<boolean> {
     try {
       await this.#review();
@@ -138,7 +161,8 @@ export class ScheduledBackups {
       }
       return isSaved;
     } catch (error) {
-      // Without a quorum there is nothing to back up. Other alarms say so, and the last backup ages.
+      // Without a quorum no backup is possible. That is not reported here, since other alarms cover
+      // it and the age of the last backup grows.
       const lacksQuorum = error instanceof ApiError && error.code !== "internal";
       if (this.#stopped.signal.aborted || lacksQuorum) return false;
       this.#fail(causeOf(error));
@@ -146,7 +170,10 @@ export class ScheduledBackups {
     }
   }
 
-  /** Finds out which backups the directory has, whether the store continues them, and which one loads. */
+  /**
+   * Refreshes what is known about the directory: which backups it has, whether the store continues
+   * their history, and which is the newest intact one of each store.
+   */
   async #review(): Promise<void> {
     await this.#directory.list();
     try {
@@ -162,7 +189,10 @@ export class ScheduledBackups {
     }
   }
 
-  /** The backups that satisfy the schedule. A store without an id takes those of its cluster on trust. */
+  /**
+   * The backups that count when deciding whether a new one is due. While the store has no id,
+   * backups of the same cluster that are not ahead of it are assumed to be its own.
+   */
   get #counted(): readonly ScheduledBackup[] {
     const { service: { clusterId }, machine } = this.#options;
     const { own, others } = this.#directory;
@@ -185,7 +215,8 @@ export class ScheduledBackups {
   get #isDue(): boolean {
     const { service, machine, intervalMs, host: { clock } } = this.#options;
     const runningMs = Math.abs(clock.dateMs() - this.#startedMs);
-    // A new store gets its id once all members have connected. A backup before that stays uncertain.
+    // A new store gets its id once all members have connected. Wait for that, because a backup
+    // without the id can never be attributed to the store with certainty.
     if (machine.storeId === null && runningMs < Math.min(intervalMs, ID_WAIT_MS_MAX)) return false;
     const slot = service.members().findIndex(({ id }) => id === service.nodeId) % SLOTS;
     const waitedMs = Math.min(clock.dateMs() % intervalMs, runningMs);
@@ -204,7 +235,7 @@ export class ScheduledBackups {
   async #save(): Promise<boolean> {
     const { service, sizeBytesMax, host, onEvent } = this.#options;
     const { point, revision, storeId, slices } = await this.#capture();
-    // The node has caught up now, so further files may count.
+    // The node has caught up now, so it may recognize an existing backup as that of this interval.
     if (this.#hasCurrent) return false;
     const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
     const header = { identity, takenAtMs: host.clock.dateMs(), revision, point };
@@ -216,15 +247,17 @@ export class ScheduledBackups {
       onEvent({ kind: "backup_saved", file, revision });
       return true;
     } catch (error) {
-      // The free space was unknown or has shrunk. The next attempt gets that of the oldest backup.
+      // The free space was unknown or has shrunk. Delete the oldest backup, so that the next
+      // attempt has its space.
       if (error instanceof NoSpaceError || isOutOfSpace(error)) await this.#removeOldestForRoom();
       throw error;
     }
   }
 
   /**
-   * Deletes the oldest backups until the log has its room, and `sizeBytes` more are free. Returns whether
-   * they are. If they cannot be, it deletes only for the log.
+   * Deletes the oldest backups until the data directory has the space it needs, and `sizeBytes`
+   * more are free. Returns whether that succeeded. If it cannot succeed, deletes only what the data
+   * directory needs.
    */
   async #makeRoom(sizeBytes: number): Promise<boolean> {
     const { directory, host: { disk }, dataNeeds, keep } = this.#options;
@@ -252,7 +285,8 @@ export class ScheduledBackups {
   }
 
   async #prune(): Promise<void> {
-    // A file has appeared while the node wrote its own. The next look compares it.
+    // A new file has appeared while the node wrote its own. Delete nothing until the next check has
+    // compared it with the store.
     if (this.#directory.needsComparison) return;
     const excess = this.#directory.rotated.length - this.#options.keep;
     if (excess >= 0) this.#isCutShort = false;
@@ -279,23 +313,31 @@ export class ScheduledBackups {
 
 function causeOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  // On Windows, only the name tells.
+  // On Windows, only the name of the error shows this cause.
   if (error.name === "NotADirectory" || "code" in error && error.code === "ENOTDIR") {
     return "Not a directory: --backup-dir names a file, or a path below one";
   }
-  // Deno appends the call and its path, which differs for each draft.
+  // Drop the system call and the path that Deno appends, since the path differs for each attempt.
   return error.message.split(/: \w+ '/)[0]!;
 }
 
 const NO_ROOM = "Skipped: A backup would fill the disk, or take the space that the log needs";
 
-/** The number of members whose slots fit into an interval. */
+/**
+ * The number of time slots per backup interval. Each member uses one, so that members that share a
+ * directory do not all write a backup.
+ */
 const SLOTS = 10;
 const SLOT_MS_MAX = 60_000;
-/** The longest time between two looks at the directory. */
+/**
+ * The longest time between two checks of the backup directory, unless the last attempt has failed.
+ */
 const LOOK_MS_MAX = 5_000;
 const CAPTURE_MS_MAX = 10_000;
 const ID_WAIT_MS_MAX = 60_000;
-/** The silence of the disk that counts as a failure. It is longer than two captures. */
+/**
+ * A backup counts as failed if the disk has not responded for this long. It is more than twice
+ * `CAPTURE_MS_MAX`, since an attempt may wait for two linearizable reads.
+ */
 const HANG_MS = 30_000;
 const STOP_MS_MAX = 5_000;

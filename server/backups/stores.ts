@@ -1,27 +1,33 @@
-// Sorts the scheduled backups of a directory by their stores. A directory has several after a restore, a
-// recovery, or the loss of all data directories.
+// Groups the scheduled backups of a directory by store. A directory holds backups of several stores
+// after a restore, a recovery, or the loss of all data directories.
 
 import { beganAnewAfter, provesStoreLost } from "@raftkv/core/identity/internal";
 import type { ScheduledBackup } from "./files.ts";
 
 /**
- * The backups of one store. Those of a cluster that lack the id of a store count as one store, for as long
- * as their revisions do not fall. Those of a history that a store has lost count as another, `ID.lost`.
+ * The backups of one store. Backups without a store id are grouped by cluster, and a new group
+ * begins wherever the revision falls. Backups that hold writes which a store has lost in a rollback
+ * form a separate group, named `ID.lost`.
  */
 export interface StoreBackups {
-  /** The id of the store; without one, `unknown-` and the start of the cluster's id, then `.2` after a fall. */
+  /**
+   * The store id. Without one, it is `unknown-` and the start of the cluster id, followed by `.2`,
+   * `.3` and so on for each further group of that cluster.
+   */
   readonly name: string;
-  /** Its backups, the one with the latest data last. */
+  /** The store's backups, ordered by revision. */
   readonly backups: readonly ScheduledBackup[];
-  /** The last of them. */
+  /** The backup with the highest revision. */
   readonly latest: ScheduledBackup;
-  /** The time of its oldest backup, in milliseconds since 1970. */
+  /** The time of the store's oldest backup, in milliseconds since 1970. */
   readonly beginMs: number;
-  /** The time of its newest backup. */
+  /** The time of the store's newest backup, in milliseconds since 1970. */
   readonly endMs: number;
 }
 
-/** Returns the names under which people see and choose the stores of backups. */
+/**
+ * Maps each backup to the name of its store, as operators see and select it (`StoreBackups.name`).
+ */
 function storeNamesOf(backups: readonly ScheduledBackup[]): Map<ScheduledBackup, string> {
   const names = new Map<ScheduledBackup, string>();
   const lasts = new Map<string, { readonly backup: ScheduledBackup; readonly count: number }>();
@@ -42,10 +48,11 @@ function storeNamesOf(backups: readonly ScheduledBackup[]): Map<ScheduledBackup,
 }
 
 /**
- * Returns the stores of backups in the order of their revisions, after those that seem to have begun empty
- * in the place of another. The order does not prove which one to restore.
+ * Groups backups by store. Stores that seem to have started empty in place of an earlier one come
+ * first; otherwise the order is by latest revision. The order does not prove which store to
+ * restore.
  *
- * @param backups Those of each store in the order of their revisions.
+ * @param backups The backups of each store must be ordered by revision.
  */
 export function storesOf(backups: readonly ScheduledBackup[]): StoreBackups[] {
   const names = storeNamesOf(backups);

@@ -1,17 +1,23 @@
-// The warnings of an embedded node whose program has no `onEvent`. They cover what needs a person, once
-// for each episode, so a healthy node prints nothing.
+// The warnings that an embedded node prints if its program has no `onEvent`. They cover only
+// problems that need a person, once for each episode, so a healthy node prints nothing.
 
 import { describeMemory } from "@raftkv/core/api";
 import type { NodeEvent } from "@raftkv/server";
 import { describeUnreachable } from "@raftkv/server/log/internal";
 import type { Wording } from "./wording.ts";
 
-/** No event ends an episode of internal errors, so this much time without one does. */
+/**
+ * An episode of internal errors ends after this long without one, since no event marks its end. The
+ * same errors are then reported again.
+ */
 export const QUIET_MS = 60_000;
-/** The number of different internal errors that one episode reports. */
+/** The maximum number of different internal errors that are printed in one episode. */
 export const ERRORS_MAX = 10;
 
-/** The troubles whose episode an event ends. */
+/**
+ * For each event, the kinds of problems that it ends, so that they are reported again if they
+ * recur.
+ */
 const ENDS: Partial<Record<NodeEvent["kind"], readonly NodeEvent["kind"][]>> = {
   memory_ok: ["memory_high", "memory_full"],
   has_room: ["short_of_room"],
@@ -22,7 +28,7 @@ const ENDS: Partial<Record<NodeEvent["kind"], readonly NodeEvent["kind"][]>> = {
   has_majority: ["no_majority"],
 };
 
-/** Follows the events of one node. */
+/** Turns the events of an embedded node into console warnings, and suppresses repeats. */
 export class DefaultWarnings {
   readonly #wording: Wording;
   readonly #place: string;
@@ -36,7 +42,10 @@ export class DefaultWarnings {
     this.#place = directory === null ? "" : ` (data directory "${directory}")`;
   }
 
-  /** Returns the warning for an event; null if it is no trouble, or its episode has had one. */
+  /**
+   * Returns the warning for an event; null if the event is no problem, or that problem was already
+   * reported.
+   */
   of(event: NodeEvent, nowMs: number = performance.now()): string | null {
     const text = event.kind === "internal_error"
       ? this.#ofError(event.error, nowMs)
@@ -49,7 +58,7 @@ export class DefaultWarnings {
     const text = describeTrouble(event, this.#wording);
     if (text === null || this.#troubles.has(event.kind)) return null;
     this.#troubles.add(event.kind);
-    // A full store that shrinks a little is no news.
+    // Do not warn again if a full store shrinks to nearly full.
     if (event.kind === "memory_full") this.#troubles.add("memory_high");
     return text;
   }
@@ -86,7 +95,8 @@ function describeTrouble(event: NodeEvent, wording: Wording): string | null {
     case "no_majority":
       return `The node cannot reach a majority, so requests fail: ${describeUnreachable(event)}`;
     case "has_majority":
-      // Nothing else would tell the reader of the warning that the store serves again.
+      // Whoever has read the warning about the lost majority should learn that the store serves
+      // again.
       return "The node reaches a majority again";
     case "failed": {
       const { error } = event;

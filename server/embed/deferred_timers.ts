@@ -3,19 +3,20 @@
 
 import type { Timers } from "@raftkv/client";
 
-/** The longest time for which a timer exists only as an entry of a set. */
+/** How long a deferred timer exists only as an entry in a set, before it gets a real timer. */
 export const DEFERRAL_MS = 50;
 
 interface Deferred {
   readonly dueMs: number;
   readonly callback: () => void;
-  /** Cancels the timer that has taken its place. */
+  /** Cancels the real timer, once one has been started for this entry. */
   cancel: (() => void) | null;
 }
 
 /**
- * Returns timers that share one of `base` at first, and get their own only if they are still set when that
- * fires. A callback may run in the async context of another timer, so it should only resolve a promise.
+ * Returns timers that are cheap if they are cancelled soon. New timers share one timer of `base`,
+ * and each gets its own only if it is still pending when the shared one fires. A callback may run
+ * in the async context of another timer, so it should only resolve a promise.
  */
 export function deferredTimers(base: Timers): Timers {
   const deferred = new Set<Deferred>();

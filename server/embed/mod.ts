@@ -38,7 +38,7 @@ export {
   RaftKV,
 } from "./raftkv.ts";
 
-// Earlier names. Programs that use them keep working.
+// Deprecated aliases, kept so that programs that use them keep working.
 export {
   /** @deprecated Renamed to {@linkcode ReplicatedStateMachine}. */
   type ReplicatedStateMachine as MachineGroup,

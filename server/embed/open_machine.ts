@@ -15,13 +15,16 @@ export interface MachineCallOptions {
 /** Options of {@linkcode ReplicatedStateMachine.query}. */
 export interface MachineQueryOptions extends MachineCallOptions {
   /**
-   * `linearizable` (if not given) sees every command that has returned before. `stale` reads the
-   * state of this node, which may be old.
+   * With `linearizable` (the default), the query sees every command that completed before it began.
+   * `stale` reads this node's own state, which may be old.
    */
   readonly consistency?: "linearizable" | "stale";
 }
 
-/** A command whose `apply` threw, on every node alike; it had no effect. */
+/**
+ * Thrown by `propose` if the state machine's `apply` threw for the command. That happens on every
+ * node alike, and the command has no effect.
+ */
 export class CommandRefused extends Error {
   /** Always `CommandRefused`. */
   override readonly name = "CommandRefused";
@@ -32,18 +35,22 @@ export class CommandRefused extends Error {
  * the node ends by itself, each call fails with the code `stopping` and the cause.
  */
 export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends AsyncDisposable {
-  /** The node itself. */
+  /** The node that runs this state machine. */
   readonly node: RunningNode;
 
-  /** The version of the machine that this node has applied. Later commands get it, or a later one. */
+  /**
+   * The version of the state machine that this node has applied. Later commands run under this
+   * version or a later one.
+   */
   readonly version: number;
 
   /**
    * Replicates a command, applies it on all nodes, and resolves to its result.
    *
    * @throws {CommandRefused} if `apply` threw; the state has not changed
-   * @throws {TypeError} if JSON would empty a part of the command, which the node then does not
-   *   propose; or if `apply` returned a result that is not JSON, and may have changed the state in place
+   * @throws {TypeError} if JSON would turn a part of the command, such as a `Set`, into `{}` (the
+   *   command is then not proposed); or if `apply` returned a result that is not JSON, and may have
+   *   changed the state in place
    * @throws {ApiError} if there is no result in time; `outcome` says whether it may have been
    *   applied
    */
@@ -53,19 +60,23 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
    * Reads from the state.
    *
    * @throws {ApiError} if there is no leader to confirm that the state is current; for a stale
-   *   query, if the node has not caught up since its start, or its own state is damaged
+   *   query, if the node has not caught up since its start, or its own state is corrupt
    */
   query(query: Query, options?: MachineQueryOptions): Promise<Answer>;
 
   /**
-   * Transfers the leadership if it has it, finishes current requests, and closes the node's files.
+   * Stops the node: transfers the leadership if it leads, finishes current requests, and closes its
+   * files.
    */
   close(): Promise<void>;
 }
 
 const TIMEOUT_MS_DEFAULT = 5_000;
 
-/** Starts a node of a state machine. `timeoutMs` limits each call that has no limit of its own. */
+/**
+ * Starts a node of a custom state machine. `timeoutMs` applies to calls that give no limit of their
+ * own.
+ */
 export async function openMachine<State, Command, Result, Query, Answer>(
   defined: DefinedStateMachine<State, Command, Result, Query, Answer>,
   config: NodeConfig,

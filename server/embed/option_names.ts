@@ -8,13 +8,13 @@ import type { OpenOptions } from "./options.ts";
 /** The settings that a program can give. */
 export const SETTINGS: readonly Setting<unknown>[] = [...NODE_SETTINGS, ROOT_TOKEN];
 
-/** The options whose names differ from those in the configuration file. */
+/** The settings whose option has a different name than the flag, by flag name. */
 const RENAMED: Readonly<Record<string, keyof OpenOptions>> = {
   data: "directory",
   cluster: "members",
 };
 
-/** The options that are no settings of the node. */
+/** The options of `RaftKV.open` that do not correspond to a setting of the node. */
 const OTHER_OPTIONS: readonly (keyof OpenOptions)[] = [
   "token",
   "timeoutMs",
@@ -33,16 +33,20 @@ export function spellingsOf(setting: Setting<unknown>): readonly string[] {
   return [...new Set([setting.name, fieldOf(setting.name), optionOf(setting)])];
 }
 
-/** Returns an entry of `settings` as a program writes it. */
+/**
+ * Formats an entry of the `settings` option for messages, as in `settings.heal` or
+ * `settings["tls-ca"]`.
+ */
 export function inSettings(name: string): string {
   return /^\w+$/.test(name) ? `settings.${name}` : `settings[${JSON.stringify(name)}]`;
 }
 
 /**
- * Warns on the console of each unknown name. An error would end programs that pass a larger object.
+ * Warns on the console about each unknown option. It does not throw for them, because that would
+ * break programs that pass an object with further fields.
  *
- * @param further The options that only this call has.
- * @throws {ConfigError} if an unknown option looks like a protection
+ * @param further Additional option names that are valid for this call.
+ * @throws {ConfigError} if an unknown option looks like a root token or TLS option
  */
 export function warnOfUnknownNames(
   options: Pick<OpenOptions, "settings">,
@@ -65,7 +69,10 @@ function warn(written: string, nearest: string | undefined): void {
   console.warn(`RaftKV ignores the unknown option \`${written}\`${advice}`);
 }
 
-/** Returns the option that a name misspells, abbreviates or extends. */
+/**
+ * Returns the valid option that an unknown name probably means: one that it misspells, abbreviates
+ * or extends.
+ */
 function nearestOption(name: string, options: readonly string[]): string | undefined {
   const optionByWord = new Map([
     ...options.map((option) => [option.toLowerCase(), option] as const),
@@ -79,7 +86,10 @@ function nearestOption(name: string, options: readonly string[]): string | undef
   return nearest === undefined ? undefined : optionByWord.get(nearest);
 }
 
-/** The names that are meant to protect the store, which would stay open if the node ignored them. */
+/**
+ * Matches option names that look like a root token or TLS option. An unknown one is an error,
+ * because ignoring it would leave the store unprotected.
+ */
 const PROTECTION = /^(?:root.?token|tls)/i;
 const UNKNOWN_PROTECTION =
   "There is no such option: Use rootToken or rootTokenFile, and tlsCert, tlsKey, tlsCa and tlsMode";

@@ -37,16 +37,20 @@ export interface OpenOptions<Token extends TokenSource = string> {
    * reach needs it.
    */
   readonly secret?: string;
-  /** The path of a file with the secret, in place of `secret`. The node follows its changes. */
+  /**
+   * The path of a file with the secret, in place of `secret`. The node reloads the file when it
+   * changes.
+   */
   readonly secretFile?: string;
   /**
    * A token with all rights, of 16 to 255 ASCII characters. A node that has one serves no request
-   * without a token. The node refuses `undefined`, which an unset variable would give.
+   * without a token. An explicit `undefined` is an error, so that an unset variable cannot leave
+   * the store open.
    */
   readonly rootToken?: string;
   /**
-   * The path of a file with the root token, in place of `rootToken`. The node follows its changes.
-   * The program then needs a `token` of its own.
+   * The path of a file with the root token, in place of `rootToken`. The node reloads the file when
+   * it changes. The program then needs a `token` of its own.
    */
   readonly rootTokenFile?: string;
   /** The token of this program's own requests, or a function that returns it; `rootToken` if not given. */
@@ -54,15 +58,18 @@ export interface OpenOptions<Token extends TokenSource = string> {
   /** Called with the reason why a call of this program waits, as `onError` of `connect` is. */
   readonly onError?: (error: Error) => void;
 
-  /** The path of the node's certificate, in PEM. It turns TLS on. The node follows its changes. */
+  /**
+   * The path of the node's certificate, in PEM. It turns TLS on. The node reloads the file when it
+   * changes.
+   */
   readonly tlsCert?: string;
   /** The path of the certificate's private key, in PEM. */
   readonly tlsKey?: string;
   /** The path of the CA certificates with which the node verifies peers and clients. */
   readonly tlsCa?: string;
   /**
-   * The connections that a node with a certificate serves. `required` (if not given): those with
-   * TLS. `mutual`: those with a client certificate. `optional`: also those without TLS.
+   * Which connections a node with a certificate accepts. `required` (the default): only TLS.
+   * `mutual`: only TLS with a client certificate. `optional`: also connections without TLS.
    */
   readonly tlsMode?: TlsMode;
   /** Origins of web pages that may use the node, such as `https://app.example.com`; `*` for all. */
@@ -100,7 +107,10 @@ export interface OpenOptions<Token extends TokenSource = string> {
   readonly historyBytesMax?: number | `${number}${"KiB" | "MiB" | "GiB" | "TiB"}`;
   /** The bytes of log after which the node writes a snapshot; 64 MiB if not given. */
   readonly snapshotLogBytesMin?: number;
-  /** The newest cluster version that the node agrees to; that of its release if not given. */
+  /**
+   * The highest cluster version that this node lets the cluster upgrade to; by default the newest
+   * that its release supports.
+   */
   readonly clusterVersionMax?: number;
 
   /** The most connections at a time; 10,000 if not given. */
@@ -122,9 +132,12 @@ export interface OpenOptions<Token extends TokenSource = string> {
   readonly etcdTxnOpsMax?: number;
   /** The largest request of etcd's API, in bytes or as `"3MiB"`, up to 4 MB; 1.5 MiB if not given. */
   readonly etcdRequestBytesMax?: number | `${number}${"KiB" | "MiB"}`;
-  /** Whether etcd's clients get the members without a token; false if not given. */
+  /** Whether etcd clients may list the members without a token; false if not given. */
   readonly etcdOpenMemberList?: boolean;
-  /** Whether etcd's quiet watches get progress responses without asking; false if not given. */
+  /**
+   * Whether idle watches of etcd's API get progress responses even if they did not ask for them;
+   * false if not given.
+   */
   readonly etcdUnaskedProgress?: boolean;
 
   /**

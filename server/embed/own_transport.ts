@@ -17,7 +17,7 @@ import { deferredTimers } from "./deferred_timers.ts";
 import type { Wording } from "./wording.ts";
 import { WriteOrder } from "./write_order.ts";
 
-/** The options with which a node's own client reaches it. */
+/** The client options that connect a client to the node in the same process, without a socket. */
 export interface OwnTransport {
   readonly direct: DirectChannel;
   readonly inOrder: InOrder;
@@ -26,7 +26,10 @@ export interface OwnTransport {
   readonly fetchOnce: Fetch;
 }
 
-/** Returns the options for one handle. A request that the node declines directly goes to its Hono app. */
+/**
+ * Returns the options that connect one client handle to its embedded node. Requests use direct
+ * calls; one that the node declines there is sent to its Hono app instead.
+ */
 export function ownTransport(
   node: StoreNode,
   wording: Wording,
@@ -48,7 +51,10 @@ export function ownTransport(
   return { direct, inOrder: order.inOrder, alarms, fetch, fetchOnce: fetch };
 }
 
-/** Returns a `fetch` whose writes keep their place while the node works on them, but reject on an abort. */
+/**
+ * Wraps `fetch` so that a write keeps its place in `order` for as long as the node works on it,
+ * even though the returned promise rejects as soon as the caller aborts.
+ */
 function inOrderOf(order: WriteOrder, fetch: Fetch): Fetch {
   return (url, init) => {
     const idempotencyKey = (init.headers as Record<string, string>)["idempotency-key"];
@@ -65,8 +71,8 @@ function inOrderOf(order: WriteOrder, fetch: Fetch): Fetch {
 }
 
 /**
- * Returns the `fetch` of a node's own client. That client has no other node to turn to, so it gets a
- * final failure with the cause once the node has ended.
+ * Returns a `fetch` that calls the embedded node directly. The client has no other node to try, so
+ * once this node has ended, it gets a non-retryable failure that names the cause.
  */
 function ownFetch(node: StoreNode, wording: Wording): Fetch {
   let end: string | null = null;
@@ -86,7 +92,10 @@ function ownFetch(node: StoreNode, wording: Wording): Fetch {
   };
 }
 
-/** Delays the end of a long body, as the direct calls do. Only Deno KV's large reads take this way. */
+/**
+ * Delays the end of a long response body until the scheduler's slice is over, as direct calls do
+ * (see `SHORT_RESPONSE_LENGTH_MAX`). Only large reads of Deno KV take this path.
+ */
 function endingOutsideSlice(response: Response, { api }: StoreNode): Response {
   let sizeBytes = 0;
   const delay = new TransformStream<Uint8Array, Uint8Array>({
@@ -106,7 +115,10 @@ function endedResponse(message: string): Response {
   return Response.json(body, { status: 503 });
 }
 
-/** Whether a response may name a flag. A missing key or a failed condition is frequent, and names none. */
+/**
+ * Whether an error with this status may mention a command-line flag, and so needs rewording. A
+ * missing key (404) or a failed condition (412) is frequent, and mentions none.
+ */
 function hasAdvice(status: number): boolean {
   return status >= 400 && status !== 404 && status !== 412;
 }

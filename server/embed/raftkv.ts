@@ -25,7 +25,7 @@ import { type OnEvent, useNode } from "./shared_nodes.ts";
  * itself, each request fails with the code `stopping` and the cause.
  */
 export interface EmbeddedKv extends Kv {
-  /** The node itself. */
+  /** The embedded node that serves this store. */
   readonly node: RunningNode;
 }
 
@@ -38,14 +38,14 @@ export interface EmbeddedDenoKvOptions<Token extends TokenSource = string>
 
 /** A Deno KV database of a node in this process. Closing the last one closes the node. */
 export interface EmbeddedDenoKv extends DenoKv {
-  /** The node itself. */
+  /** The embedded node that serves this database. */
   readonly node: RunningNode;
 }
 
-/** The type of {@linkcode RaftKV}. */
+/** The type of {@linkcode RaftKV}: the functions that open a node in this process. */
 export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> {
   /**
-   * Starts a node of the key-value store and resolves when it accepts requests. These wait if an
+   * Starts a node of the key-value store and resolves when it accepts requests. Requests wait if an
    * election is still in progress.
    *
    * @throws {TypeError} if the options are not an object
@@ -53,7 +53,7 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
    * @throws {PortTakenError} if another program uses the port
    * @throws {DirectoryInUseError} if another process or store uses the directory
    * @throws {IdentityMismatchError} if the directory belongs to another node
-   * @throws {CorruptLogError} if the directory is damaged
+   * @throws {CorruptLogError} if the directory is corrupt
    * @throws {DirectoryUnusableError} if the directory cannot be made, read or written
    * @throws {UnsupportedFormatError} if a later release wrote the directory
    * @throws {StorageFullError} if the disk is too full to open the log
@@ -123,7 +123,7 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
   },
 };
 
-/** Opens a client that uses a node until it is closed. */
+/** Starts or shares a node, and opens a client on it. Closing the client releases the node. */
 async function withNode<Store extends object>(
   setup: NodeSetup,
   open: (connection: ConnectOptions<TokenSource>) => Store | Promise<Store>,
@@ -154,7 +154,10 @@ async function withNode<Store extends object>(
   }
 }
 
-/** Starts a node whose errors and events name the options of the program. It warns if nobody listens. */
+/**
+ * Starts a node, and rewords its errors and events to name the program's options instead of flags.
+ * Problems are printed on the console while there is no `onEvent` listener.
+ */
 async function startWith<Started>(
   start: (options: StartOptions) => Promise<Started>,
   { config, opensPort, wording, listeners }: NodeSetup & {

@@ -15,26 +15,29 @@ import { inSettings, optionOf, SETTINGS, spellingsOf, warnOfUnknownNames } from 
 import type { OpenOptions } from "./options.ts";
 import { Wording } from "./wording.ts";
 
-/** The node that a program asks for. */
+/** The configuration of an embedded node, as derived from a program's options. */
 export interface NodeSetup {
   readonly config: NodeConfig;
   readonly opensPort: boolean;
-  /** Puts the node's messages into the words of the program. */
+  /** Rewords the node's messages to name the program's options instead of command-line flags. */
   readonly wording: Wording;
 }
 
-/** The value of a setting. */
+/** A setting as the program has given it. */
 interface Given {
-  /** Its name in the program: `heal`, `settings.heal` or `RAFTKV_HEAL`. */
+  /** The name under which it was given, such as `heal`, `settings.heal` or `RAFTKV_HEAL`. */
   readonly source: string;
-  /** Its text, as a flag would have it. */
+  /** The value as text, in the form that the command-line flag takes. */
   readonly text: string;
 }
 
 /** The given settings, by the names of their flags. */
 type GivenSettings = ReadonlyMap<string, Given>;
 
-/** The settings of a program, each of which is valid by itself. */
+/**
+ * The settings that a program has given. Each is valid on its own; their combination is not checked
+ * yet.
+ */
 export interface Settings {
   readonly given: GivenSettings;
   readonly wording: Wording;
@@ -42,16 +45,16 @@ export interface Settings {
 
 /** The other inputs of {@linkcode readSettings}. */
 interface Context {
-  /** The options that only this call has. */
+  /** Additional option names that are valid for this call. */
   readonly further?: readonly string[];
   /** The `RAFTKV_*` variables, which override the options; null if the program reads none. */
   readonly variables?: Readonly<Record<string, string | undefined>> | null;
 }
 
 /**
- * Returns the node that the options describe, and warns of those that it does not know.
+ * Turns a program's options into the configuration of a node, and warns about unknown options.
  *
- * @param further The options that only this call has.
+ * @param further Additional option names that are valid for this call.
  * @throws {TypeError} if the options or `settings` are not an object
  * @throws {ConfigError} if a value is invalid, or two contradict each other
  */
@@ -117,7 +120,7 @@ export function configOf(given: GivenSettings): NodeConfig {
   return { ...config, rootToken: rootToken.text };
 }
 
-/** Returns each place at which the program names a setting, and the value there. */
+/** Returns every option or `settings` entry that names a setting, each with its value. */
 function mentionsOf(
   options: OpenOptions<TokenSource>,
   setting: Setting<unknown>,
@@ -147,12 +150,15 @@ function readSetting(options: OpenOptions<TokenSource>, setting: Setting<unknown
   return first;
 }
 
-/** Whether a list allows no origin. An empty `join` is an error: the node would found a store of its own. */
+/**
+ * Whether the value is an empty `corsOrigin` list, which counts as not given. Other empty lists are
+ * errors: with an empty `join`, the node would bootstrap a store of its own.
+ */
 function isNoOrigin(value: unknown, { name }: Setting<unknown>): boolean {
   return name === "cors-origin" && Array.isArray(value) && value.length === 0;
 }
 
-/** Returns a value as a flag would have it; null if the setting takes no value of its type. */
+/** Converts an option's value to the text of the equivalent flag; null if it has the wrong type. */
 function textOf(value: unknown, { name, isList, isSwitch }: Setting<unknown>): string | null {
   if (typeof value === "string" || typeof value === "number") return `${value}`;
   if (isSwitch === true && typeof value === "boolean") return value ? "on" : "off";
@@ -165,20 +171,23 @@ function expectedOf({ name, expected, isSwitch }: Setting<unknown>): string {
   return isSwitch === true ? "true or false" : EXPECTED_LISTS[name] ?? expected;
 }
 
-/** The formats of the settings that are lists with commas on the command line. */
+/** For error messages: the expected form of the options whose flags take comma-separated lists. */
 const EXPECTED_LISTS: Readonly<Record<string, string>> = {
   cluster: 'distinct reachable URLs by valid ids, as in { n1: "http://10.0.0.1:8001" }',
   join: 'one or more reachable URLs, as in ["http://10.0.0.1:8001"]',
   "cors-origin": 'origins, as in ["https://app.example.com"]',
 };
 
-/** The settings that turn a protection on. Those of one group can stand in for each other. */
+/** The settings that secure a node (root token, TLS). Settings of one group are alternatives. */
 const PROTECTIONS: readonly (readonly string[])[] = [
   ["root-token", "root-token-file"],
   ["tls-cert"],
 ];
 
-/** Refuses a protection that is named but undefined: an unset variable would leave the store open. */
+/**
+ * Throws if a root token or TLS option is present but `undefined`, as an unset environment variable
+ * would make it. Ignoring it would leave the store unprotected.
+ */
 function checkProtections(options: OpenOptions<TokenSource>, given: GivenSettings): void {
   for (const names of PROTECTIONS) {
     if (names.some((name) => given.has(name))) continue;

@@ -3,11 +3,14 @@
 import { DirectoryInUseError } from "@raftkv/server";
 import { rewrite } from "./wording.ts";
 
-/** The advice for a key-value store. */
+/** The advice that is added to the error when a key-value store's directory is already open. */
 export const CONNECT_TO_OWNER =
   "Let one owner open it with `listen`, and let the others connect to it";
 
-/** Returns a function that throws an error again, and tells a second opener of a directory what to do. */
+/**
+ * Returns an error handler that rethrows its error, after adding `advice` to the message of a
+ * `DirectoryInUseError`.
+ */
 export function throwWithAdvice(advice: string): (error: unknown) => never {
   return (error) => {
     if (error instanceof DirectoryInUseError && !error.message.endsWith(OWNER_GUIDE)) {

@@ -6,10 +6,10 @@ import { isDeepStrictEqual } from "node:util";
 import { DirectoryInUseError, type NodeConfig, type NodeEvent } from "@raftkv/server";
 import type { StoreNode } from "@raftkv/server/embedded/internal";
 
-/** One use of a node. */
+/** One reference to an embedded node, which several databases of a process may share. */
 export interface NodeUse {
   readonly node: StoreNode;
-  /** Ends the use. The last one closes the node. */
+  /** Releases the reference. Releasing the last one closes the node. */
   release(): Promise<void>;
 }
 
@@ -21,20 +21,23 @@ interface User {
 }
 
 interface SharedNode {
-  /** The configuration with which others may use it; null if none may. */
+  /**
+   * The configuration that another opener must have to share the node; null if it cannot be shared.
+   */
   readonly config: NodeConfig | null;
   readonly started: Promise<StoreNode>;
   readonly users: Set<User>;
-  /** Resolves when the directory is free again; undefined until the last use ends. */
+  /** Resolves when the directory is free again; undefined until the last reference is released. */
   closed?: Promise<unknown>;
 }
 
 const nodes = new Map<string, SharedNode>();
 
 /**
- * Returns the node of a configuration, and starts it unless it runs already.
+ * Returns a reference to the node for a configuration, and starts the node unless this process
+ * already runs it.
  *
- * @throws {DirectoryInUseError} if it runs, and cannot be shared
+ * @throws {DirectoryInUseError} if a node runs on the directory and cannot be shared
  */
 export async function useNode(
   given: NodeConfig,

@@ -7,7 +7,10 @@ import { optionOf, SETTINGS } from "./option_names.ts";
 /** The fields of errors and events that hold a message, or the source of a setting. */
 const TEXT_FIELDS = ["message", "source", "reason", "problem"];
 
-/** The way in which a message names the settings that the program has not given. */
+/**
+ * How messages name a setting that the program has not given: as an option, or as an environment
+ * variable.
+ */
 export type Naming = keyof typeof NAMINGS;
 
 const NAMINGS = {
@@ -23,7 +26,10 @@ const NAMINGS = {
   },
 };
 
-/** Replaces the flags in messages by the names of options or variables. */
+/**
+ * Rewords a node's messages for an embedding program: replaces command-line flags with the names of
+ * its options or environment variables.
+ */
 export class Wording {
   /** The name of each setting in the program, by its flag. */
   readonly #names: ReadonlyMap<string, string>;
@@ -85,12 +91,12 @@ export function rewrite(error: Error, message: string): void {
   error.message = message;
 }
 
-/** Returns Deno's words for the permission whose lack has caused an error; null for any other cause. */
+/** Returns Deno's message about a missing permission if that caused the error; otherwise null. */
 function missingPermissionOf({ cause }: Error): string | null {
   return cause instanceof Error && cause.name === "NotCapable" ? cause.message : null;
 }
 
-/** The source of a `ConfigError`, with which its message begins. */
+/** Matches the flag at the start of a `ConfigError`'s message, which names the setting at fault. */
 const SOURCE = /^(default of |)--([a-z-]+)(?=:|$)/;
 const QUOTED_OR_FLAG = /"[^"]*"|(?<![\w/.-])`?--([a-z-]+)`?/g;
 const REPLACE_COMMAND =

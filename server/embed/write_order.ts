@@ -15,14 +15,20 @@ import type { WhenProposed } from "@raftkv/server/embedded/internal";
 interface Place {
   previous: Place | null;
   next: Place | null;
-  /** The request and those of its calls to the node that have not ended; 0 once the place is left. */
+  /**
+   * How many parties keep this place: the request itself, and each of its unfinished calls to the
+   * node. It is 0 once the place has been removed from the queue.
+   */
   holders: number;
   idempotencyKey: string | null;
   wake: (() => void) | null;
   unlisten: (() => void) | null;
 }
 
-/** The writes of one handle that the replica has not taken yet. Only the first of them is sent. */
+/**
+ * Queues the writes of one client handle, so that they take effect in order. Only the first write
+ * is sent; it leaves the queue when the replica has taken it or it has failed.
+ */
 export class WriteOrder {
   readonly #whenProposed: WhenProposed;
   readonly #timers: Timers;
@@ -34,7 +40,9 @@ export class WriteOrder {
     this.#timers = timers;
   }
 
-  /** The option `inOrder` of the handle's client. */
+  /**
+   * The client's `inOrder` option: waits until the write is first in the queue, and then sends it.
+   */
   readonly inOrder: InOrder = async (scope, send) => {
     const place = this.#enter();
     try {

@@ -17,17 +17,23 @@ export interface AdmissionHost {
   readonly scheduler: Pick<Scheduler, "defer">;
 }
 
-/** Asks to admit work of one connection. Returns null if it may begin at once, and else a promise. */
+/**
+ * Asks for permission to begin work of the given cost for one connection. Returns null if the work
+ * may begin at once, otherwise a promise that resolves when it may.
+ */
 export type Admit = (cost: number) => Promise<void> | null;
 
 interface Waiting extends FairItem {
   readonly sender: Sender;
-  /** The cost without the surcharge. */
+  /** The cost without the surcharge for the connection's backlog (`BACKLOG_SHARE`). */
   readonly ownCost: number;
   readonly begin: () => void;
 }
 
-/** Admits work at once up to a limit per poll, and further work by fair queueing. */
+/**
+ * Limits how much work begins between two polls of the sockets. Work within the limit begins at
+ * once; the rest waits in a fair queue.
+ */
 export class Admission {
   readonly #host: AdmissionHost;
   readonly #waiting = new FairQueue<Waiting>();
@@ -47,7 +53,7 @@ export class Admission {
     // The largest reads may hold thousands of tiny frames, and only the scheduler sleeps after those.
     if (this.#waiting.isEmpty && this.#pollCost < POLL_COST && cost <= SLICE_COST) {
       this.#pollCost += Math.max(cost, ADMISSION_COST_MIN);
-      // The count begins anew long before a light load reaches the limit.
+      // Start the timer that resets the count early, so that a light load never reaches the limit.
       if (this.#pollCost >= POLL_COST / 4) {
         this.#timer ??= clock.setTimer(POLL_MS_MIN, this.#onPoll);
       }
@@ -84,5 +90,8 @@ export class Admission {
   };
 }
 
-/** A timer fires between two polls. It only resets the count, and delays no work. */
+/**
+ * The delay of the timer that resets the cost admitted per poll. Timers fire between two polls, so
+ * the shortest delay is enough. It delays no work.
+ */
 const POLL_MS_MIN = 1;

@@ -1,15 +1,22 @@
-// A program whose calls need no I/O would keep timers and sockets from the thread that it shares with its
-// node. So its calls wait for a poll now and then. Slices of the scheduler would charge the program for
-// its own work.
+// Makes the calls of an embedding program yield to the event loop now and then. Calls that need no
+// I/O would otherwise starve the timers and sockets of the node, which shares the thread. The
+// scheduler's slices are not used for this, because they would count the program's own work as the
+// node's.
 
 import type { EventLoop } from "../scheduler.ts";
 
-/** The longest time of calls without a break, and of a break. */
+/**
+ * How long an embedding program may make calls without yielding to the event loop. It also limits
+ * how long one such break lasts.
+ */
 export const BUSY_MS_MAX = 25;
-/** Deno polls the sockets at least once in so many turns (../scheduler.ts). */
+/** Deno polls the sockets at least once in this many turns of the event loop (../scheduler.ts). */
 const POLL_TURNS = 64;
 
-/** The breaks of one program. */
+/**
+ * Makes an embedding program's calls yield to the event loop after each `BUSY_MS_MAX` of continuous
+ * calls. Such a pause is called a break.
+ */
 export class Breaks {
   readonly #loop: Omit<EventLoop, "afterPoll">;
   /** The calls under way, and those whose results the program is still working on. */
@@ -21,34 +28,48 @@ export class Breaks {
     this.#loop = loop;
   }
 
-  /** The end of the present break; null if there is none. */
+  /** Resolves when the current break ends; null if there is none. Calls must wait for it. */
   get pending(): Promise<void> | null {
     return this.#break;
   }
 
-  /** Counts a call, and begins a break if that is due. */
+  /**
+   * Records that a call begins, and starts a break if calls have run for `BUSY_MS_MAX` without one.
+   */
   onBegin(): void {
     const nowMs = this.#loop.nowMs();
     if (this.#calls++ === 0) this.#busySinceMs = nowMs;
     if (nowMs - this.#busySinceMs >= BUSY_MS_MAX) this.#break ??= this.#pause(nowMs);
   }
 
-  /** Counts the end of a call, once the program has had the chance to make its next. */
+  /**
+   * Records that a call has ended. That takes effect only after the pending microtasks, so that a
+   * program that makes its next call at once still counts as busy.
+   */
   onEnd(): void {
     this.#loop.afterMicrotasks(() => this.#calls--);
   }
 
-  /** Resolves in a turn of its own, so that no slice of the scheduler includes what the program does next. */
+  /**
+   * Resolves in a new turn of the event loop, so that what the program does next is not counted as
+   * part of a scheduler slice.
+   */
   nextTurn(): Promise<void> {
     return new Promise((resolve) => this.#loop.afterTurn(resolve));
   }
 
-  /** Takes a break now, for a call that is not counted. It also ends outside any slice. */
+  /**
+   * Starts a break now, for a call that does not use `onBegin`. Resolves outside any scheduler
+   * slice.
+   */
   take(): Promise<void> {
     return this.#break ??= this.#pause(this.#loop.nowMs());
   }
 
-  /** Lets empty turns pass. A timer would never ring in a test that mocks `setTimeout`. */
+  /**
+   * Waits for enough turns of the event loop that the sockets are polled, at most `BUSY_MS_MAX`. It
+   * uses no timer, which would never fire in a test that mocks `setTimeout`.
+   */
   async #pause(startMs: number): Promise<void> {
     for (let turns = 0; turns < POLL_TURNS; turns++) {
       await this.nextTurn();

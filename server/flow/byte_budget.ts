@@ -23,35 +23,38 @@ import type { Clock, Timer } from "../host/host.ts";
 import { ResponseWindows } from "./response_windows.ts";
 import { Semaphore } from "./semaphore.ts";
 
-/** The longest time for which a large body that has arrived waits for the budget. */
+/** The longest time that a large request body, already received, waits for memory from the budget. */
 export const HOLD_WAIT_MS_MAX = 10_000;
 
-/** The bytes for a request that is still arriving. */
+/** Memory that is set aside in the byte budget for a large request that is still arriving. */
 export interface Reservation {
-  /** Resolves when the rest may be read, or the reservation has ended. */
+  /** Resolves when the rest of the request may be read, or the reservation has ended. */
   readonly ready: Promise<void>;
-  /** Gives the bytes back, or stops waiting for it. Further calls do nothing. */
+  /** Releases the reserved bytes, or stops waiting for them. Further calls do nothing. */
   readonly end: () => void;
 }
 
 /**
- * The bytes in work on all interfaces of a node.
+ * Limits the memory of the large requests that a node is processing, across all its APIs.
  *
  * @ignore Programs get the subclass in `plain_listener.ts`, which has the system's clock.
  */
 export class ByteBudget {
   /** The size of the whole budget. */
   readonly sizeBytes: number;
-  /** The windows of large responses. They have as much memory again, so that no request waits for a reader. */
+  /**
+   * Limits the memory of large responses. They have a separate allowance of the same size, so that
+   * no request waits for a client that reads slowly.
+   */
   readonly responses: ResponseWindows;
   readonly #clock: Clock;
   readonly #bytes: Semaphore;
   /** The functions that grant the waiting reservations, oldest first. */
   readonly #waiting = new Set<() => void>();
-  /** The size of the requests that have arrived and wait for bytes. */
+  /** The total size of the received requests that are waiting in `acquire`. */
   #queuedBytes = 0;
 
-  /** Creates a budget of which nothing is taken. */
+  /** Creates a budget of `sizeBytes`, all of it free. */
   constructor(sizeBytes: number, clock: Clock) {
     this.#clock = clock;
     this.sizeBytes = sizeBytes;
@@ -59,32 +62,33 @@ export class ByteBudget {
     this.responses = new ResponseWindows(sizeBytes, clock);
   }
 
-  /** Whether any request waits to be read. */
+  /** Whether any request is waiting for a reservation before the rest of it is read. */
   get isCrowded(): boolean {
     return this.#waiting.size > 0;
   }
 
-  /** Takes bytes that are in memory already, even if fewer are left. */
+  /** Charges bytes that are already in memory to the budget, even if that overdraws it. */
   take(sizeBytes: number): void {
     this.#bytes.take(sizeBytes);
   }
 
-  /** Takes bytes if so many are left, and returns whether it did. */
+  /** Charges bytes to the budget only if that many are free, and returns whether it did. */
   maybeTake(sizeBytes: number): boolean {
     if (sizeBytes > Math.max(0, this.#bytes.free)) return false;
     this.#bytes.take(sizeBytes);
     return true;
   }
 
-  /** Gives bytes back. */
+  /** Returns bytes to the budget, which may let waiting requests proceed. */
   release(sizeBytes: number): void {
     this.#bytes.release(sizeBytes);
     if (this.#waiting.size > 0) this.#grant();
   }
 
   /**
-   * Reserves the bytes of the largest request, as soon as half of the budget is free. The other half is for
-   * work that cannot wait. A reservation lapses, so that a slow client does not keep others waiting.
+   * Reserves memory for a request of the maximum size, as soon as half of the budget is free. The
+   * other half is left for work that cannot wait. A reservation expires after a second, so that a
+   * slow client does not keep others waiting.
    */
   reserve(): Reservation {
     const { promise: ready, resolve } = Promise.withResolvers<void>();
@@ -107,7 +111,8 @@ export class ByteBudget {
   }
 
   /**
-   * Takes bytes, after those who asked earlier. It waits for up to {@linkcode HOLD_WAIT_MS_MAX}.
+   * Charges bytes to the budget, in the order of the calls. If too few are free, it waits for up to
+   * {@linkcode HOLD_WAIT_MS_MAX}.
    *
    * @throws {ApiError} `overloaded`
    */
@@ -133,7 +138,10 @@ export class ByteBudget {
     }
   }
 
-  /** Waits for bytes, unless the waiting work has a budget's size already. Returns whether it took them. */
+  /**
+   * Waits until the bytes are free, and returns whether it got them in time. Fails at once if the
+   * waiting requests would exceed the size of the whole budget.
+   */
   async #takeWhenFree(sizeBytes: number): Promise<boolean> {
     if (this.#queuedBytes + sizeBytes > this.sizeBytes) return false;
     this.#queuedBytes += sizeBytes;

@@ -11,7 +11,10 @@ interface Group<Write> {
   readonly underWay: Set<Write>;
 }
 
-/** The writes that have a request key, from their arrival to their end. */
+/**
+ * Groups the writes that are copies of one request (retries or hedged attempts), from their arrival
+ * until they end. Only writes with a request key are tracked.
+ */
 export class CopyGroups<Write extends { readonly payload: Uint8Array }> {
   readonly #copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">;
   readonly #byHash = new Map<number, Group<Write>>();
@@ -21,7 +24,10 @@ export class CopyGroups<Write extends { readonly payload: Uint8Array }> {
     this.#copies = copies;
   }
 
-  /** Adds a write that waits. One that shares only its hash with an earlier write joins no group. */
+  /**
+   * Adds a waiting write to the group of its copies. If its hash collides with that of a different
+   * request, it joins no group.
+   */
   add(write: Write): void {
     const { payload } = write;
     const hash = this.#copies.hashOf(payload);
@@ -34,12 +40,15 @@ export class CopyGroups<Write extends { readonly payload: Uint8Array }> {
     this.#byWrite.set(write, group);
   }
 
-  /** Whether a copy of a waiting write is under way. */
+  /** Whether a copy of this waiting write has already been proposed and has not ended. */
   isUnderWay(write: Write): boolean {
     return (this.#byWrite.get(write)?.underWay.size ?? 0) > 0;
   }
 
-  /** Notes that a write is proposed. Returns the waiting copies if it is the first of them that is. */
+  /**
+   * Records that a write is being proposed. If no other copy of it is in flight, returns the copies
+   * that still wait, so that they can be proposed with it.
+   */
   onProposed(write: Write): readonly Write[] {
     const group = this.#byWrite.get(write);
     if (group === undefined) return [];

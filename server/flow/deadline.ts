@@ -5,14 +5,17 @@
 // its deadline, and then time out with an unknown outcome. So in a standing queue a request may
 // wait for only half of its timeout.
 
-/** The wait of a request. */
+/** How long a request has waited in a queue, and how long that queue has been backed up. */
 export interface Wait {
   readonly waitedMs: number;
-  /** The time for which its queue has not been empty. */
+  /** The time since the request's queue was last empty. */
   readonly standingMs: number;
 }
 
-/** Whether a request with this timeout is refused after its wait. */
+/**
+ * Whether a queued request should be refused: its queue has not been empty for a whole timeout, and
+ * the request has used up half of its own.
+ */
 export function isTooLate(timeoutMs: number, { waitedMs, standingMs }: Wait): boolean {
   return standingMs >= timeoutMs && waitedMs >= timeoutMs / 2;
 }

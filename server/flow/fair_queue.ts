@@ -2,13 +2,16 @@
 // times: the times at which they would end if all were served at once. So each owner gets an equal
 // share of the cost, and a cheap item goes before a costly one that arrived with it.
 
-/** A client. Its credential is empty until it has shown one. */
+/** The client that sent a request. Its credential is empty until it has presented one. */
 export interface Sender {
   readonly credential: string;
   readonly address: string;
 }
 
-/** Returns the owner of a client's work. Clients with the same owner get one share together. */
+/**
+ * Returns the key under which a client is queued fairly: its credential, or else its address.
+ * Clients with the same key get one share together.
+ */
 export function ownerOf({ credential, address }: Sender): string {
   return credential || address;
 }
@@ -19,7 +22,10 @@ export interface FairItem {
   readonly cost: number;
 }
 
-/** A queue that is fair among owners, and then among the items of each owner. */
+/**
+ * A queue that shares service fairly, by cost: first among owners, then among the items of each
+ * owner.
+ */
 export class FairQueue<Item extends FairItem> {
   readonly #owners = new FinishHeap<string>();
   readonly #itemsOf = new Map<string, FinishHeap<Item>>();
@@ -48,7 +54,7 @@ export class FairQueue<Item extends FairItem> {
     return item;
   }
 
-  /** Removes the items that are not to be kept. The others keep their order. */
+  /** Removes the items for which `isKept` is false. The others keep their order. */
   retain(isKept: (item: Item) => boolean): void {
     for (const [owner, items] of this.#itemsOf) {
       items.retain(isKept);
@@ -60,13 +66,13 @@ export class FairQueue<Item extends FairItem> {
 
 interface HeapEntry<Item> {
   readonly item: Item;
-  /** The virtual time of its end. */
+  /** The virtual finish time: the heap's virtual time when the item was added, plus its cost. */
   readonly finish: number;
   /** Orders entries with the same finish time. */
   readonly arrival: number;
 }
 
-/** A binary heap of items, by the virtual time of their end. */
+/** A binary min-heap of items, ordered by their virtual finish times. */
 class FinishHeap<Item> {
   #heap: HeapEntry<Item>[] = [];
   #virtualTime = 0;
@@ -103,7 +109,7 @@ class FinishHeap<Item> {
     for (let at = (this.#heap.length >> 1) - 1; at >= 0; at--) this.#sink(this.#heap[at]!, at);
   }
 
-  /** Puts an entry at a position, or as far below it as the order demands. */
+  /** Places an entry at position `from`, and sifts it down until the heap order holds. */
   #sink(entry: HeapEntry<Item>, from: number): void {
     const heap = this.#heap;
     let at = from;

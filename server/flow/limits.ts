@@ -4,8 +4,9 @@
 import { invariant, LIMITS } from "@raftkv/core";
 import { FORWARDED_REQUESTS_MAX } from "@raftkv/core/internal";
 
-// The thread. A read from a socket is charged less than a request, so that it waits less. It may
-// bring the renewal of a lease, and the node cannot see how long requests have waited in a socket.
+// Limits for the thread's time. A read from a socket is charged less than a request, so that it
+// waits less. Such a read may bring the renewal of a lease, and the node cannot see how long
+// requests have waited in a socket.
 
 /**
  * The number of small requests of one connection that are admitted as one batch. They mostly end
@@ -13,23 +14,29 @@ import { FORWARDED_REQUESTS_MAX } from "@raftkv/core/internal";
  * of a response.
  */
 export const BATCH_REQUESTS_MAX = 16;
-/** The cost of a read from a socket, without its bytes. */
+/**
+ * The admission cost of one read from a socket, not counting its bytes. It is the unit of all
+ * costs.
+ */
 export const READ_COST = 1;
-/** The bytes of a read that cost as much again. */
+/** A socket read is charged one more unit of cost for this many bytes. */
 export const BYTES_PER_COST = 1_024;
-/** The cost of starting a small request, some 50 µs. */
+/** The admission cost of starting a small request, which takes some 50 µs. */
 export const REQUEST_COST = 4 * READ_COST;
-/** The cost of a TLS handshake, without its reads. */
+/** The admission cost of a TLS handshake, not counting its socket reads. */
 export const HANDSHAKE_COST = 8 * REQUEST_COST;
-/** The waiting cost that one slice of the scheduler admits. A larger slice delays the peers' messages. */
+/**
+ * The total cost of waiting work that is admitted in one slice of the scheduler. A larger slice
+ * would delay the peers' messages.
+ */
 export const SLICE_COST = BATCH_REQUESTS_MAX * REQUEST_COST;
-/** The cost that a node admits at once after one poll of the sockets. */
+/** The total cost of work that a node admits without queueing between two polls of the sockets. */
 export const POLL_COST = 6 * SLICE_COST;
-/** The least that one admission counts toward `POLL_COST`. */
+/** The minimum cost that each admission counts toward `POLL_COST`. */
 export const ADMISSION_COST_MIN = REQUEST_COST;
 /**
- * A connection pays this share of the cost that it has waiting as a surcharge. The requests of a busy
- * connection then gather, and share a read.
+ * Queued work is charged extra: this share of the cost that its connection already has waiting. The
+ * requests of a busy connection then accumulate, and one socket read fetches several.
  */
 export const BACKLOG_SHARE = 1 / 8;
 /** Deno 2.9 completes this many reads and writes per poll. */
@@ -49,21 +56,32 @@ invariant(
 );
 invariant(HANDSHAKE_COST <= SLICE_COST, "a handshake fits in a slice");
 
-// Requests under way.
+// Limits for requests in flight.
 
-/** Most requests of an HTTP/2 connection that are handled, or whose response is unsent. */
+/**
+ * The maximum number of requests on one HTTP/2 connection that are being handled or have an unsent
+ * response.
+ */
 export const HANDLERS_MAX = 8 * BATCH_REQUESTS_MAX;
-/** The further handlers that its probes and renewals have. */
+/**
+ * How many health probes and lease renewals an HTTP/2 connection may have in flight in addition to
+ * `HANDLERS_MAX`.
+ */
 export const URGENT_HANDLERS_MAX = 2 * BATCH_REQUESTS_MAX;
-/** Most small writes that a node has under way. A burst must not need many round trips or syncs. */
+/**
+ * The maximum number of small writes that a node has proposed and is waiting for. It is high, so
+ * that a burst does not need many round trips or syncs.
+ */
 export const SMALL_WRITES_MAX = 8_000;
-/** Most renewals that it has under way. */
+/** The maximum number of lease renewals that a node has proposed and is waiting for. */
 export const RENEWALS_MAX = 1_000;
 /** The highest cost of a small write, in the unit of `writeCostOf`. */
 export const SMALL_COST_MAX = 10;
-/** The cost of an entry and its response, whatever it writes. */
+/** The fixed cost of a log entry and its response, which is added to the cost of a costly write. */
 export const ENTRY_COST = 16;
-/** A node proposes no further costly write while those without a result cost this much. */
+/**
+ * A node proposes no further costly write while the total cost of those in flight is at least this.
+ */
 export const PROPOSED_COST_MAX = 128 * ENTRY_COST;
 
 invariant(
@@ -71,25 +89,37 @@ invariant(
   "a follower can forward all writes that it has under way",
 );
 
-// Bytes.
+// Limits for memory.
 
-/** The budget of a node with the least memory. */
+/** The smallest size of the byte budget, which a node with very little memory gets. */
 export const BUDGET_BYTES_MIN = 16_777_216;
-/** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
+/**
+ * A request up to this size is not charged to the byte budget, and is parsed at once. The head of
+ * an HTTP request may be this large too.
+ */
 export const SMALL_REQUEST_BYTES = 16_384;
-/** A connection reads this much of a request without a reservation. */
+/** A connection reads this much of a request before it must reserve memory in the byte budget. */
 export const UNRESERVED_BYTES = 4 * SMALL_REQUEST_BYTES;
-/** The writes of a WebSocket that has more pending are costly together. */
+/**
+ * If a WebSocket has more bytes of requests pending than this, even its small writes count as
+ * costly.
+ */
 export const PIPELINE_BYTES_MAX = 16 * SMALL_REQUEST_BYTES;
-/** The size of the waiting writes of one priority class. */
+/** The maximum total size of the writes that wait in one priority class of the write queue. */
 export const WAITING_BYTES_MAX = 67_108_864;
-/** Their share of a smaller budget. */
+/**
+ * The waiting writes of one priority class may take at most this share of the byte budget, if that
+ * is less than `WAITING_BYTES_MAX`.
+ */
 export const WAITING_SHARE_MAX = 0.75;
-/** A waiting write counts with at least this size, for the memory of its request. */
+/** A waiting write counts as at least this many bytes, to cover the memory of its request. */
 export const WAITING_BYTES_MIN = 1_024;
-/** The large gRPC calls in work. */
+/** The maximum total size of the large gRPC requests that are processed at a time. */
 export const LARGE_CALLS_BYTES_MAX = WAITING_BYTES_MAX / 8;
-/** The bodies that an HTTP/2 connection lets in: two of the largest, in the gateway's base64. */
+/**
+ * The maximum total size of the request bodies that one HTTP/2 connection admits at a time. It fits
+ * two of the largest requests in the base64 of etcd's JSON gateway.
+ */
 export const ADMITTED_BYTES_MAX = 4 * LIMITS.requestBytesMax;
 
 invariant(

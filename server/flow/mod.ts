@@ -15,13 +15,13 @@
 //   3. a write                 WriteQueue         earlier writes of its class to be applied
 //      a read                  Pacer              its slice of the thread
 //   4. a response to a read    ResponseWindows    a window, if very many responses are being sent
-//   5. the next piece          StreamedResponse   its own client to take the last piece
+//   5. the next chunk          StreamedResponse   its own client to read the last chunk
 //
 // The messages of peers, forwarded writes among them, wait nowhere here. Probes and renewals overtake the
 // other requests of their connection. Rows 2 and 3 use fair queueing, by token and then by connection.
 // limits.ts has their limits, and deadline.ts says how long a request may wait in them.
 //
-// A *window* is the memory for one *piece* of a response. A *pin* keeps old data alive: a view of
+// A *window* is the memory for one chunk of a response. A *pin* keeps old data alive: a view of
 // the store, or the previous values of a write. byte_budget.ts and response_windows.ts list the
 // thresholds.
 //

@@ -1,22 +1,31 @@
-// Paces steps that are mostly short but may be long or come by the thousand, such as the responses
-// to reads. They run at once while they use less than half of the thread's time. Beyond that they
-// wait for the scheduler.
+// Paces steps that are mostly short, but may be long or come by the thousand, such as building the
+// responses to reads. They run at once while they use less than half of the thread's time. Beyond
+// that they wait for the scheduler.
 
 import { BUDGET_MS } from "../scheduler.ts";
 import type { Host } from "../host/host.ts";
 
-/** Runs the steps of each client in order. Clients whose steps wait are served round-robin. */
+/**
+ * Runs short steps at once until they take half of the thread's time, and then defers them to the
+ * scheduler. Each client's steps keep their order, and waiting clients are served round-robin.
+ */
 export class Pacer {
   readonly #host: Host;
   readonly #waiting = new Map<object, (() => void)[]>();
-  /** The time at which the node has rested for as long as the steps that ran at once took. */
+  /**
+   * The time by which the steps that ran at once will have been matched by an equally long idle
+   * time. If it is too far ahead, further steps are deferred.
+   */
   #restedAtMs = -Infinity;
 
   constructor(host: Host) {
     this.#host = host;
   }
 
-  /** Runs a step now or later. Without a client it is in no order with others. */
+  /**
+   * Runs a step now or later. Steps with the same `client` keep their order; a step without one is
+   * unordered.
+   */
   run(step: () => void, client: object = step): void {
     const { clock } = this.#host;
     const startMs = clock.nowMs();

@@ -10,13 +10,16 @@ export type Pin = ViewPin | { readonly kind: "values"; readonly sizeBytes: numbe
 interface ViewPin {
   readonly kind: "view";
   readonly stateBytes: number;
-  /** All that the store had freed when the view was taken. */
+  /** The store's running total of freed bytes when the view was taken. */
   readonly freedBytes: number | undefined;
   /** Measures the records of the view that the store has freed since. It visits each block of the store. */
   readonly keptBytes?: (() => number) | undefined;
 }
 
-/** Returns the pin of a view that was just taken. Without `freedBytes`, a view counts as a whole copy. */
+/**
+ * Describes the memory that a newly taken view of the store may keep alive. Without `freedBytes`,
+ * the view counts as a whole copy of the state.
+ */
 export function viewPin(
   store: {
     readonly stateBytes: number;
@@ -29,8 +32,9 @@ export function viewPin(
 }
 
 /**
- * Returns the responses that keep memory alive, the largest share first, if they keep too much together.
- * Beside the newest view, they may keep one copy of the state and `spareBytes`.
+ * Checks whether responses keep too much old data alive: more than one copy of the state plus
+ * `spareBytes`, not counting the newest view. If so, returns the responses that keep any, the
+ * largest share first; otherwise an empty list.
  *
  * @param responses In the order of their arrival.
  */
@@ -55,11 +59,17 @@ export function overPinned<Response extends { readonly pin: Pin | undefined }>(
   return [...shares.keys()].sort((a, b) => shares.get(b)! - shares.get(a)!);
 }
 
-/** Returns the most that a view keeps of the bytes that the store freed until the next view. */
+/**
+ * Returns an upper bound for the memory that a view keeps alive, given the bytes that the store
+ * freed between this view and the next.
+ */
 function shareOf({ stateBytes, keptBytes }: ViewPin, freedBytes: number): number {
   const isMeasured = keptBytes !== undefined && freedBytes >= MEASURED_BYTES_MIN;
   return Math.min(freedBytes, isMeasured ? keptBytes() : stateBytes);
 }
 
-/** A smaller share is not worth the time to measure it. */
+/**
+ * If the store has freed less than this, a view's share is estimated, since measuring it takes too
+ * long.
+ */
 const MEASURED_BYTES_MIN = 1_048_576;

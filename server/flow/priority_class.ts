@@ -5,21 +5,30 @@ import { type FairItem, FairQueue } from "./fair_queue.ts";
 /** The waiting writes of one connection, which leave in the order of their arrival. */
 export interface Flow<Write> {
   readonly writes: Write[];
-  /** The time since which it has not been empty. */
+  /** The time at which the flow last became non-empty. */
   readonly sinceMs: number;
 }
 
-/** Serves flows by fair queueing, while the cost of the writes under way is below a limit. */
+/**
+ * One priority class of the write queue. It serves connections (flows) by fair queueing, while the
+ * total cost of its writes in flight is below a limit.
+ */
 export class PriorityClass<Write extends FairItem> {
   readonly #costMax: number;
   readonly #bytesMax: number;
   readonly #flows = new FairQueue<FairItem & { readonly flow: Flow<Write> }>();
   readonly #bytesOf = new Map<string, number>();
   #bytes = 0;
-  /** A write that ends subtracts its cost from the object that it was added to. */
+  /**
+   * The total cost of the writes in flight. It is an object so that `forgetUnderWay` can replace
+   * it: writes that began earlier then subtract their cost from the old one.
+   */
   #underWay = { cost: 0 };
 
-  /** Takes the concurrency limit, and the limit for the size of the waiting writes. */
+  /**
+   * `costMax` limits the total cost of the writes in flight, and `bytesMax` the size of the waiting
+   * ones.
+   */
   constructor(costMax: number, bytesMax: number) {
     this.#costMax = costMax;
     this.#bytesMax = bytesMax;
@@ -47,12 +56,15 @@ export class PriorityClass<Write extends FairItem> {
     return () => void (underWay.cost -= cost);
   }
 
-  /** Stops counting the writes that are under way. */
+  /** Stops counting the writes now in flight, so that they no longer hold back waiting writes. */
   forgetUnderWay(): void {
     this.#underWay = { cost: 0 };
   }
 
-  /** Counts a write as waiting, unless the class is full. An owner with little in it may exceed the limit. */
+  /**
+   * Counts a write as waiting and returns true, unless the class is full. An owner with few waiting
+   * bytes may exceed the limit by a quarter.
+   */
   maybeAdmit(owner: string, sizeBytes: number): boolean {
     const ownBytes = (this.#bytesOf.get(owner) ?? 0) + sizeBytes;
     const reserveBytes = ownBytes <= this.#bytesMax / 16 ? this.#bytesMax / 4 : 0;

@@ -1,8 +1,9 @@
-// Bounds the memory that large responses hold until their clients have read them. Their windows
-// together have as much memory as the budget of requests.
+// Bounds the memory that large responses hold until their clients have read them. Each such
+// response first acquires a "window": an allowance of memory. All windows together may be as large
+// as the byte budget for requests.
 //
 // - A key, a page or a read of Deno KV is sent whole if three quarters of that memory stay free.
-//   Otherwise it is sent in pieces.
+//   Otherwise it is sent in chunks.
 // - A response waits if its connection would hold half of the free memory or more. Smaller
 //   responses pass it. It fails at its own timeout, or after 60 s.
 // - A response is stalled if its client has taken nothing for 5 s. The node evicts it if another
@@ -14,40 +15,51 @@ import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";
 import { overPinned, type Pin } from "./pins.ts";
 
-/** The window of a response that is sent in pieces: a piece and its copy. */
+/** The memory reserved for a response that is sent in chunks: enough for one chunk and its copy. */
 export const WINDOW_BYTES = 131_072;
 
-/** The time after which a response that waits for a window fails. */
+/** A response fails after it has waited this long for a window of memory. */
 export const WINDOW_WAIT_SECONDS_MAX = 60;
 
-/** The time after which a response whose client takes nothing is stalled, and after which a pin counts. */
+/**
+ * A response counts as stalled once its client has read nothing for this long. The old data that a
+ * response keeps alive also counts toward the limit only after this time.
+ */
 export const GRACE_SECONDS = 5;
 
-/** A response that asks for a window. */
+/** A response's request for a window: the memory that it may hold until its client has read it. */
 export interface WindowRequest {
-  /** The memory that it needs at a time. It counts for at most a quarter of the memory of all windows. */
+  /**
+   * The memory that the response needs at a time. At most a quarter of the total is charged for it.
+   */
   readonly sizeBytes: number;
-  /** The old data that it keeps alive, also while it waits. */
+  /** The old data that the response keeps alive, even while it waits for its window. */
   readonly pin?: Pin | undefined;
-  /** Its connection, if that serves many requests at a time. */
+  /**
+   * Identifies the response's connection if that is multiplexed, so that its responses share a
+   * limit.
+   */
   readonly connection?: object | undefined;
-  /** The wait ends when its signal aborts. A response that need not wait does not ask for the signal. */
+  /**
+   * The wait ends when `call.signal` aborts. The signal is not accessed unless the response must
+   * wait.
+   */
   readonly call?: { readonly signal: AbortSignal };
   /** The longest wait, to about a second, if it is shorter than {@linkcode WINDOW_WAIT_SECONDS_MAX}. */
   readonly waitMsMax?: number;
-  /** Whether it takes its window without waiting. */
+  /** Whether the response gets its window at once, even if that exceeds the memory limit. */
   readonly overdraws?: boolean;
-  /** Ends the response and drops its data. */
+  /** Called if the node takes the window away. It must end the response and drop its data. */
   readonly onEvicted: () => void;
 }
 
-/** The window of one response. */
+/** The memory that one response has been granted until its client has read it. */
 export interface ResponseWindow {
-  /** Notes that the response waits for its client to take a piece. */
+  /** Records that the response is waiting for its client to read a chunk. */
   readonly onBlocked: () => void;
-  /** Notes that the client has taken the piece. */
+  /** Records that the client has read the chunk. */
   readonly onTaken: () => void;
-  /** Gives the window back. Further calls do nothing. */
+  /** Releases the memory. Further calls do nothing. */
   readonly release: () => void;
 }
 
@@ -57,7 +69,10 @@ interface OpenResponse {
   readonly connection: object;
   readonly onEvicted: () => void;
   ageSeconds: number;
-  /** The time for which it has waited for its client; null if it does not wait. */
+  /**
+   * How long the response has been waiting for its client to read; null if it is not waiting for
+   * that.
+   */
   blockedSeconds: number | null;
 }
 
@@ -65,7 +80,10 @@ interface Waiter extends PromiseWithResolvers<ResponseWindow> {
   readonly secondsMax: number;
 }
 
-/** The windows of a node's responses. One that does not fit waits, and holds up none that fits. */
+/**
+ * Grants memory ("windows") to a node's large responses. A response that does not fit waits,
+ * without holding up others that do fit.
+ */
 export class ResponseWindows {
   readonly #sizeBytes: number;
   readonly #clock: Clock;
@@ -73,7 +91,7 @@ export class ResponseWindows {
   /** The responses that have a window or wait for one, oldest first. */
   readonly #open = new Set<OpenResponse>();
   readonly #waiting = new Map<OpenResponse, Waiter>();
-  /** Runs while a response waits, or a pin is about to count. */
+  /** Ticks each second while a response waits, or one is still younger than `GRACE_SECONDS`. */
   #timer: Timer | null = null;
 
   constructor(sizeBytes: number, clock: Clock) {
@@ -152,13 +170,19 @@ export class ResponseWindows {
     this.#timer = null;
   }
 
-  /** A response that is alone neither waits nor pins too much. */
+  /**
+   * Starts the timer, unless there is at most one response: that neither waits nor keeps too much
+   * alive.
+   */
   #startTimer(): void {
     if (this.#open.size <= 1) return;
     this.#timer ??= this.#clock.setTimer(SECOND_MS, () => this.#onSecond());
   }
 
-  /** Counts timers instead of reading the clock: a pause of the node is no fault of a client. */
+  /**
+   * Ages the responses by a second, and evicts or fails those over a limit. It counts ticks instead
+   * of reading the clock, so that a pause of the node is not blamed on a client.
+   */
   #onSecond(): void {
     this.#timer = null;
     for (const response of this.#open) {
@@ -189,7 +213,10 @@ export class ResponseWindows {
     while (this.#delayOthers(stalled)) this.#evict(stalled.shift()!);
   }
 
-  /** Whether these hold more than their share, and a waiting response would fit without their windows. */
+  /**
+   * Whether these stalled responses hold more than `STALLED_SHARE` of the memory, and a waiting
+   * response would fit without them.
+   */
   #delayOthers(responses: readonly OpenResponse[]): boolean {
     const heldBytes = responses.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     if (heldBytes <= STALLED_SHARE * this.#sizeBytes) return false;
@@ -209,8 +236,9 @@ export class ResponseWindows {
 }
 
 /**
- * Memory of which a connection gets less than half of what is free. So large windows leave space for smaller
- * ones, and a busy connection for others. Network switches call this a dynamic threshold.
+ * A pool of memory in which one connection may hold less than half of what is free. Large windows
+ * thus leave space for smaller ones, and a busy connection leaves space for others. Network
+ * switches call this a dynamic threshold.
  */
 class SharedMemory {
   freeBytes: number;
@@ -244,8 +272,9 @@ function isStalled({ blockedSeconds }: OpenResponse): boolean {
 }
 
 /**
- * The share of the memory that stalled responses may keep. A slow client looks stalled while it reads the
- * megabytes in its socket's buffers, and a burst of other responses must not end its backup.
+ * The share of the response memory that stalled responses may hold without being evicted. A slow
+ * client looks stalled while it reads the megabytes in its socket's buffers, and a burst of other
+ * responses must not abort its download of a backup.
  */
 const STALLED_SHARE = 1 / 8;
 const SECOND_MS = 1_000;

@@ -7,7 +7,7 @@ interface Waiter {
   readonly admit: () => void;
 }
 
-/** Hands out a number of units, in the order in which they are asked for. */
+/** A counting semaphore that grants units in the order of the requests. */
 export class Semaphore {
   #free: number;
   readonly #waiting = new Set<Waiter>();
@@ -16,7 +16,7 @@ export class Semaphore {
     this.#free = unitsMax;
   }
 
-  /** The units that are left; negative after an overdraft. */
+  /** The units that are free; negative if `take` has taken more than there were. */
   get free(): number {
     return this.#free;
   }
@@ -26,12 +26,12 @@ export class Semaphore {
     this.#free -= units;
   }
 
-  /** Waits for units, which are at most all. */
+  /** Waits until `units` are free, and takes them. `units` must not exceed the semaphore's total. */
   acquire(units = 1): Promise<void> {
     return new Promise((admit) => this.#enqueue({ units, admit }));
   }
 
-  /** Waits for units, which are at most all. Returns whether they came in time. */
+  /** Like `acquire`, but gives up after `waitMsMax`. Returns whether it got the units. */
   acquireWithin(
     units: number,
     { clock, waitMsMax }: { readonly clock: Clock; readonly waitMsMax: number },
@@ -51,7 +51,10 @@ export class Semaphore {
     });
   }
 
-  /** Asks for one unit. `end` gives it back or stops waiting, and must be called once. Either resolves `ready`. */
+  /**
+   * Asks for one unit. `ready` resolves when the unit is granted or `end` is called. `end` releases
+   * the unit or cancels the wait, and must be called exactly once.
+   */
   reserve(): { readonly ready: Promise<void>; readonly end: () => void } {
     const { promise: ready, resolve: admit } = Promise.withResolvers<void>();
     const waiter = { units: 1, admit };

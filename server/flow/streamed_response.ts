@@ -1,5 +1,6 @@
-// Creates each piece of a long response once its client has taken the last one, in a slice of the scheduler.
-// So a slow client holds one piece, and a fast one delays no other.
+// Produces each chunk of a long response only after its client has read the previous one, in a
+// slice of the scheduler. So a slow client holds only one chunk, and a fast client does not delay
+// others.
 
 import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
@@ -7,19 +8,34 @@ import type { Host } from "../host/host.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./response_windows.ts";
 
-/** The source of a response. It yields a number for a step of work that ends without a piece. */
+/**
+ * An iterator over the chunks of a response. It yields a number instead for a step of work that has
+ * produced no chunk, so that the consumer can pause there.
+ */
 export type Pieces<Piece = Uint8Array> = Iterator<Piece | number> | AsyncIterator<Piece | number>;
 
-/** The node that sends a response, and the client's right to it. */
+/**
+ * The node that sends a streamed response, and the check that its client is still allowed to read
+ * it.
+ */
 export interface StreamedResponseOptions {
   readonly service: { readonly host: Host; readonly budget: ByteBudget };
-  /** Returns the failure of a client that has lost its permission. The response then breaks off. */
+  /**
+   * Returns an error if the client has lost its permission, which aborts the response; otherwise
+   * null.
+   */
   readonly check: () => ApiError | null;
 }
 
-/** The pieces of a response that has a window. */
+/**
+ * Streams the chunks of a long response at its client's pace, within a window of the response
+ * memory.
+ */
 export class StreamedResponse<Piece extends object> implements AsyncIterableIterator<Piece> {
-  /** Null after the end, so that a connection that stays open keeps no view alive. */
+  /**
+   * The source of the chunks. It is set to null at the end, so that a connection that stays open
+   * does not keep a view of the store alive.
+   */
   #pieces: Pieces<Piece> | null;
   readonly #options: StreamedResponseOptions;
   #window: ResponseWindow | undefined;
@@ -30,7 +46,7 @@ export class StreamedResponse<Piece extends object> implements AsyncIterableIter
   }
 
   /**
-   * Waits for the window, which has {@linkcode WINDOW_BYTES} by default.
+   * Waits for a window of response memory, of {@linkcode WINDOW_BYTES} by default.
    *
    * @throws {ApiError} `timeout`, or the failure of the check
    */
@@ -86,7 +102,10 @@ export class StreamedResponse<Piece extends object> implements AsyncIterableIter
   }
 }
 
-/** Joins the parts of a text to pieces. An empty part ends a piece, or a step of work. */
+/**
+ * Joins strings into encoded chunks of about 64 KiB. An empty string ends the current chunk early;
+ * if there is none, it yields 0 to mark a step of work.
+ */
 export function* piecesOfText(
   ...texts: readonly Iterable<string>[]
 ): Generator<Uint8Array | number> {

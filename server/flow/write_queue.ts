@@ -6,7 +6,8 @@
 //
 // 1. A connection sends two large puts, A and B, and a small one, C. A is proposed, and the costly
 //    class reaches its limit.
-// 2. B waits in the flow of its connection. C waits behind B, although the small class has room.
+// 2. B waits in the flow of its connection. C waits behind B, although the small class has
+//    capacity.
 // 3. Another connection sends a small put. It has no waiting writes, so the put bypasses the queue.
 // 4. The first connection renews a lease. Renewals have their own flows, so it overtakes B and C.
 // 5. A gets its result. The costly class picks the next flow by fair queueing, and proposes B. The flow
@@ -22,38 +23,37 @@ import * as limits from "./limits.ts";
 import { Pacer } from "./pacer.ts";
 import { type Flow, PriorityClass } from "./priority_class.ts";
 
-/** A connection with many calls under way. */
+/** A connection that can have many requests in flight, such as a WebSocket. */
 export interface Pipeline {
-  /** The size of its pending requests. */
+  /** The total size of the connection's pending requests. */
   readonly pendingBytes: number;
 }
 
 /** A write that is not proposed yet. */
 export interface QueuedWrite {
   readonly payload: Uint8Array;
-  /** The estimate of `writeCostOf`. */
+  /** The estimated work of applying the write, from `writeCostOf`. */
   readonly cost: number;
-  /** The connection whose writes keep their order, if any. */
+  /** The connection that sent the write, if any. Writes of one connection keep their order. */
   readonly connection: Partial<Pipeline> | undefined;
-  /** Identifies its access token, for fair queueing. */
+  /** Identifies the client, such as by its access token, for fair queueing. */
   readonly owner: string;
-  /** Whether it is a renewal that may overtake all other writes. */
+  /** Whether the write is a lease renewal that may overtake all other writes. */
   readonly isRenewal?: boolean;
   readonly deadlineMs: number;
-  /** Proposes it, and calls `onEnd` when it has a result or has failed. */
+  /** Proposes the write, and calls `onEnd` when it has a result or has failed. */
   readonly propose: (onEnd: () => void) => void;
-  /** Takes the failure of a write that was never proposed. */
+  /** Called with the error if the write is rejected without ever being proposed. */
   readonly reject: (failure: ApiError) => void;
 }
 
-/** The node of a queue. */
 export interface WriteQueueOptions {
   readonly replica: { readonly term: number; readonly leaderId: string | null };
   readonly copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">;
   readonly host: Host;
-  /** The size of the node's budget. */
+  /** The size of the node's byte budget, of which waiting writes may take a share. */
   readonly budgetBytes?: number;
-  /** Replaces the concurrency limits of small writes and of renewals. */
+  /** Overrides the limits on small writes and on lease renewals in flight. */
   readonly writesMax?: number;
 }
 
@@ -62,13 +62,19 @@ interface Waiting {
   readonly priority: PriorityClass<Waiting>;
   readonly flow: Flow<Waiting>;
   readonly owner: string;
-  /** In the unit of its class. */
+  /**
+   * What the write counts toward the limit of its class: its estimated cost if it is costly,
+   * otherwise 1.
+   */
   readonly cost: number;
   readonly sizeBytes: number;
   readonly sinceMs: number;
 }
 
-/** The writes of one node's clients. */
+/**
+ * Holds back the writes of a node's clients, so that only a limited amount of work is in the log at
+ * a time.
+ */
 export class WriteQueue {
   readonly #options: WriteQueueOptions;
   readonly #renewals: PriorityClass<Waiting>;
@@ -78,7 +84,10 @@ export class WriteQueue {
   readonly #flows = new Map<object | undefined, Flow<Waiting>>();
   readonly #renewalFlows = new Map<object | undefined, Flow<Waiting>>();
   readonly #copies: CopyGroups<QueuedWrite>;
-  /** Thousands of writes may time out together, and a failure costs almost as much as a result. */
+  /**
+   * Paces the rejections: thousands of writes may time out together, and sending a failure costs
+   * almost as much as sending a result.
+   */
   readonly #rejections: Pacer;
   #isDraining = false;
   /** The last time at which a renewal was proposed. */
@@ -98,7 +107,10 @@ export class WriteQueue {
     this.#costly = new PriorityClass(limits.PROPOSED_COST_MAX, bytesMax);
   }
 
-  /** Counts a write that may be proposed without the queue, and returns its `onEnd`. Else null. */
+  /**
+   * The fast path: if a small write may be proposed without queueing, counts it as in flight and
+   * returns the function to call when it ends. Otherwise returns null.
+   */
   maybePass(cost: number, connection: QueuedWrite["connection"]): (() => void) | null {
     const isFirst = !this.#small.hasFlows && !this.#flows.has(connection);
     const passes = isFirst && this.#small.hasRoom && this.#isSmall(cost, connection);
@@ -131,18 +143,24 @@ export class WriteQueue {
     if (waiting !== undefined) this.#propose(waiting, this.#options.host.clock.nowMs());
   }
 
-  /** Rejects the writes whose time is over, and proposes those that fit. Call it after each cycle. */
+  /**
+   * Rejects the writes that have waited too long, and proposes those that fit. Call it after each
+   * cycle of the replica.
+   */
   advance(): void {
     if (this.#waiting.size > 0) this.#advance(this.#options.host.clock.nowMs());
   }
 
-  /** Refuses further writes that would have to wait. Returns whether all small ones have been proposed. */
+  /**
+   * For a graceful stop: from now on, refuses writes that would have to wait behind others. Returns
+   * whether all small writes and renewals have been proposed.
+   */
   drain(): boolean {
     this.#isDraining = true;
     return this.#small.isEmpty && this.#renewals.isEmpty;
   }
 
-  /** Rejects all waiting writes: the node stops. */
+  /** Rejects all waiting writes with `stopping`. */
   stop(): void {
     const failure = new ApiError("stopping");
     for (const waiting of this.#waiting.values()) {
@@ -152,7 +170,8 @@ export class WriteQueue {
   }
 
   #isSmall(cost: number, connection: QueuedWrite["connection"]): boolean {
-    // While costly writes wait, a pipeline gets past them with a few writes only.
+    // While costly writes wait, a connection with many pending requests may overtake them with only
+    // a few small writes.
     const bytesMax = this.#costly.isEmpty ? limits.PIPELINE_BYTES_MAX : limits.SMALL_REQUEST_BYTES;
     return cost <= limits.SMALL_COST_MAX && (connection?.pendingBytes ?? 0) <= bytesMax;
   }
@@ -176,7 +195,8 @@ export class WriteQueue {
     // Writes sent to an earlier leader may get no response until their deadline.
     if (term !== this.#term) this.#costly.forgetUnderWay();
     this.#term = term;
-    // A renewal counts from the moment at which the leader appends it, so it must not wait for a commit.
+    // A renewal takes effect from the time at which the leader appends it, so it must not wait for
+    // earlier ones to commit.
     if (leaderId !== null && nowMs >= this.#renewedAtMs + RENEWAL_WAIT_MS_MAX) {
       this.#renewals.forgetUnderWay();
     }
@@ -190,7 +210,10 @@ export class WriteQueue {
     }
   }
 
-  /** Proposes a write unless its time is over, and with it the copies that head their flows. */
+  /**
+   * Proposes a write unless it has waited too long, together with those of its copies that are
+   * first in their flows.
+   */
   #propose(waiting: Waiting, nowMs: number): void {
     if (this.#maybeExpire(waiting, nowMs)) return;
     const { write, priority, owner, cost, sizeBytes } = waiting;
@@ -217,7 +240,10 @@ export class WriteQueue {
     for (const priority of [this.#renewals, this.#small, this.#costly]) priority.dropEmptyFlows();
   }
 
-  /** Rejects a write whose time is over. Its class counts its size until its caller is told. */
+  /**
+   * Rejects a write if it has waited too long, and returns whether it did. Its size stays counted
+   * in its class until the paced rejection has run.
+   */
   #maybeExpire(waiting: Waiting, nowMs: number): boolean {
     const { write, priority, flow, owner, sizeBytes, sinceMs } = waiting;
     const wait = { waitedMs: nowMs - sinceMs, standingMs: nowMs - flow.sinceMs };
@@ -244,11 +270,15 @@ export class WriteQueue {
   }
 }
 
-/** The pause between two searches of the whole queue for writes whose time is over. */
+/** The minimum time between two scans of the whole queue for writes that have waited too long. */
 const SWEEP_MS = 50;
-/** The longest time for which renewals wait while none of those under way ends. */
+/**
+ * If no lease renewal was proposed for this long, those in flight stop counting toward their limit,
+ * so that waiting renewals can proceed.
+ */
 const RENEWAL_WAIT_MS_MAX = 250;
 
-// A stack trace for each of thousands of failures would cost more than the rest of their work.
+// These errors are shared, since a stack trace for each of thousands of failures would cost more
+// than the rest of their work.
 const OVERLOADED = new ApiError("overloaded");
 const NO_LEADER = new ApiError("no_leader");

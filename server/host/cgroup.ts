@@ -10,7 +10,7 @@ export function cgroupLimitBytes(read: ReadText): number {
     const [id, controllers = "", ...path] = line.split(":");
     return { id, controllers: controllers.split(","), path: path.join(":") };
   });
-  // A machine may use both versions. The memory controller then belongs to the first.
+  // A machine may use both cgroup versions. The memory controller then belongs to version 1.
   const v1 = groups.find(({ controllers }) => controllers.includes("memory"));
   const own = v1 ?? groups.find(({ id }) => id === "0");
   if (own === undefined) return Infinity;
@@ -22,7 +22,7 @@ export function cgroupLimitBytes(read: ReadText): number {
   return Math.min(...texts.map(Number).filter((bytes) => bytes > 0));
 }
 
-/** The differences between the versions. */
+/** What differs between cgroup versions 1 and 2. */
 interface Version {
   readonly usualPoint: string;
   readonly isMount: (type: string, options: readonly string[]) => boolean;
@@ -47,13 +47,18 @@ const V2: Version = {
   limitsIn: (read) => [read("memory.max"), read("memory.high")],
 };
 
-/** A directory that shows a group and those below it. */
+/**
+ * A mounted cgroup file system: the directory `point` shows the cgroup `group` and those below it.
+ */
 interface Mount {
   readonly group: string;
   readonly point: string;
 }
 
-/** Reads the format of proc_pid_mountinfo(5). */
+/**
+ * Returns the mounts of one cgroup version from text in the format of proc_pid_mountinfo(5), or the
+ * usual mount point if there are none.
+ */
 function mountsOf({ isMount, usualPoint }: Version, mountinfo: string): readonly Mount[] {
   const mounts = mountinfo.split("\n").flatMap((line) => {
     const fields = line.split(" ").map(unescaped);

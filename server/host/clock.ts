@@ -14,13 +14,16 @@ export function instantOf(clock: Clock): Instant {
   return { monotonicMs, wallMs, systemMs: clock.dateMs() };
 }
 
-/** Reads the clock for a program's machine. It has no leases, so its timestamps follow the date. */
+/**
+ * Reads the clock for a replica with a custom state machine. Such a machine has no leases, so the
+ * timestamps of its entries can follow the system's date.
+ */
 export function datedInstantOf(clock: Clock): Instant {
   const systemMs = clock.dateMs();
   return { monotonicMs: clock.nowMs(), wallMs: Math.max(0, Math.round(systemMs)), systemMs };
 }
 
-/** Returns the timers of a clock as the transport takes them. */
+/** Adapts a clock to the `Timers` interface of the transport. */
 export function meshTimersOn(clock: Clock): Timers {
   return {
     setTimer(delayMs, ring) {
@@ -47,7 +50,10 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
   });
 }
 
-/** Calls `ring` after each interval, as `nextRoundMs` shifts it, until the result is cancelled. */
+/**
+ * Calls `ring` after each interval until the returned timer is cancelled. `nextRoundMs` may shift
+ * the calls, so that they coincide with those of other timers.
+ */
 export function repeat(clock: Clock, intervalMs: number, ring: () => void): Pick<Timer, "cancel"> {
   const onTimer = () => {
     timer = clock.setTimer(nextRoundMs(clock, intervalMs), onTimer);
@@ -58,8 +64,9 @@ export function repeat(clock: Clock, intervalMs: number, ring: () => void): Pick
 }
 
 /**
- * Returns the delay that ends an interval on the nearest step of a common grid, if it is a whole number
- * of steps. A wake-up costs an idle node more than the work that follows it.
+ * Returns the delay until the next tick of a repeating timer. If the interval is a multiple of
+ * `GRID_MS`, the tick is moved to the nearest such multiple, so that timers fire together. For an
+ * idle node, a wake-up costs more than the work that follows it.
  */
 function nextRoundMs(clock: Clock, intervalMs: number): number {
   if (intervalMs % GRID_MS !== 0) return intervalMs;

@@ -1,20 +1,26 @@
-// The world of a node: time, randomness, disk, network and the limits of its process. A node uses
-// nothing else that differs between two runs, so a simulator can run it in virtual time.
+// The environment of a node: time, randomness, disk, network and the limits of its process. A node
+// uses nothing else that differs between two runs, so a simulator can run it in virtual time.
 
 import type { Vfs } from "@raftkv/storage";
 import type { DialCertificates, PeerSocket } from "@raftkv/transport";
 import type { DialExtras } from "@raftkv/transport/internal";
 import type { Scheduler } from "../scheduler.ts";
 
-/** Everything that a node takes from outside. */
+/**
+ * A node's access to its environment: time, randomness, disk and network. A simulator can replace
+ * it.
+ */
 export interface Host {
   /** Time and timers. */
   readonly clock: Clock;
   /** Shares the thread between long work and requests. */
   readonly scheduler: Scheduler;
-  /** Returns at most 65,536 bytes that nobody can predict. All randomness of a node derives from them. */
+  /**
+   * Returns `count` cryptographically random bytes, at most 65,536. All randomness of a node
+   * derives from them.
+   */
   readonly randomBytes: (count: number) => Uint8Array<ArrayBuffer>;
-  /** The files. */
+  /** The file system. */
   readonly disk: Disk;
   /** Ports and connections. */
   readonly network: Network;
@@ -30,24 +36,24 @@ export interface Clock {
   dateMs(): number;
   /** The system's time at which the monotonic time was 0. */
   readonly originMs: number;
-  /** Calls `ring` once after a delay, and never in the caller's turn. A negative delay counts as 0. */
+  /** Calls `ring` once after a delay, and never synchronously. A negative delay counts as 0. */
   setTimer(delayMs: number, ring: () => void): Timer;
 }
 
 /** A timer that was set. */
 export interface Timer {
-  /** Keeps the timer from ringing. It does nothing afterwards. */
+  /** Cancels the timer. It has no effect if the timer has already fired. */
   cancel(): void;
-  /** Sets whether the process stays alive for the timer, as it does at first. */
+  /** Sets whether the pending timer keeps the process alive. A new timer does. */
   keepAlive(isKept: boolean): void;
 }
 
 /**
- * The files of a node. All methods but `readTail` leave the thread free, so that a volume that hangs
- * stops only the work that needs it. Only their owner may read new files and directories.
+ * A node's file system. All methods except `readTail` are asynchronous, so that a hung volume
+ * blocks only the work that needs it. Only their owner may read new files and directories.
  */
 export interface Disk {
-  /** The same files, as log and snapshots use them. */
+  /** The same file system, through the interface that the log and the snapshots use. */
   readonly vfs: Vfs;
   /** Returns the names in a directory, in no order; null if there is no such directory. */
   list(directory: string): Promise<readonly string[] | null>;
@@ -59,13 +65,13 @@ export interface Disk {
   openWriter(path: string, mode: "append" | "replace"): Promise<FileWriter>;
   /** Returns the last bytes of a file, at most `bytesMax`; null if there is no such file. */
   readTail(path: string, bytesMax: number): Uint8Array | null;
-  /** Renames a file, in place of another of the new name. */
+  /** Renames a file, replacing any file at the new path. */
   rename(from: string, to: string): Promise<void>;
   /** Removes a file, if there is one. */
   remove(path: string): Promise<void>;
   /** Makes a directory and its missing parents durably. */
   makeDirectory(path: string): Promise<void>;
-  /** Makes the names in a directory durable. */
+  /** Syncs a directory, which makes earlier creations, renames and removals in it durable. */
   syncDirectory(path: string): Promise<void>;
   /** Returns the free space of a directory's volume; null if the process may not ask for it. */
   freeBytes(directory: string): Promise<number | null>;
@@ -76,7 +82,10 @@ export interface Disk {
 /** The size and age of a file. */
 export interface FileStatus {
   readonly sizeBytes: number;
-  /** The system's time of its last change; null if the file system keeps none. */
+  /**
+   * The system's time of the last change, in milliseconds since 1970; null if the file system has
+   * none.
+   */
   readonly modifiedMs: number | null;
 }
 
@@ -94,7 +103,7 @@ export interface FileWriter extends Disposable {
   sync(): Promise<void>;
 }
 
-/** Listens and connects. */
+/** A node's access to the network: it opens ports, sends HTTP requests and connects to peers. */
 export interface Network {
   /**
    * Opens a TCP port.
@@ -102,7 +111,7 @@ export interface Network {
    * @throws {PortTakenError} if another program has it
    */
   listen(address: PortAddress): Port;
-  /** Sends a request like the standard `fetch`. An `http:` request passes no proxy. */
+  /** Sends a request like the standard `fetch`. An `http:` request bypasses any configured proxy. */
   fetch(
     url: string,
     init: OutgoingRequest,
@@ -110,7 +119,10 @@ export interface Network {
   ): Promise<Response>;
   /** Whether the `fetch` that was given this signal still waits for DNS. */
   isLookingUp(signal: AbortSignal): boolean;
-  /** Opens a WebSocket to a peer's `ws:` or `wss:` URL. Its handlers receive the result. */
+  /**
+   * Opens a WebSocket to a peer's `ws:` or `wss:` URL. It returns at once; the socket's handlers
+   * report success or failure.
+   */
   dialPeer(url: string, certificates: DialCertificates | null, extras?: DialExtras): PeerSocket;
 }
 
@@ -118,11 +130,11 @@ export interface Network {
 export interface OutgoingRequest {
   /** `GET` if not given. */
   readonly method?: string;
-  /** Its headers, by name. */
+  /** The request headers, by name. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Its body, if it has one. */
+  /** The request body, if any. */
   readonly body?: string;
-  /** Ends the request. */
+  /** Aborts the request. */
   readonly signal: AbortSignal;
 }
 
@@ -136,9 +148,12 @@ export interface PortAddress {
 
 /** An open TCP port. */
 export interface Port {
-  /** The IP address and the number that it is bound to. */
+  /** The IP address and port number to which the socket is bound. */
   readonly address: PortAddress;
-  /** Waits for the next connection. Rejects once the port is closed, or while descriptors are short. */
+  /**
+   * Waits for the next connection. Rejects once the port is closed, or if the process has run out
+   * of file descriptors.
+   */
   accept(): Promise<IncomingConnection>;
   /** Closes the port. Accepted connections stay open. */
   close(): void;
@@ -146,19 +161,22 @@ export interface Port {
 
 /** A connection that a port has accepted. */
 export interface IncomingConnection {
-  /** Its bytes. Each write is sent at once. */
+  /** The connection's byte stream. Each write is sent at once, without Nagle's delay. */
   readonly stream: ByteStream;
   /** The IP address of the client. */
   readonly remoteAddress: string;
 }
 
-/** The bytes of a connection. */
+/** A two-way stream of bytes, such as a TCP connection. */
 export interface ByteStream {
-  /** Reads into `space`; null at the end of what the other side sends. */
+  /**
+   * Reads into `space`, and returns the number of bytes read; null once the other side has finished
+   * sending.
+   */
   read(space: Uint8Array): Promise<number | null>;
   /** Writes some of the bytes, and returns how many. */
   write(bytes: Uint8Array): Promise<number>;
-  /** Tells the other side that nothing more comes. */
+  /** Closes the sending direction, which tells the other side that no more bytes follow. */
   closeWrite(): Promise<void>;
   /** Ends the connection at once. Pending reads and writes reject, and a second call may throw. */
   close(): void;
@@ -166,15 +184,15 @@ export interface ByteStream {
 
 /** The port is in use by another program. */
 export class PortTakenError extends Error {
-  /** The name of the class. */
+  /** Always `PortTakenError`. */
   override readonly name = "PortTakenError";
-  /** The port. */
+  /** The number of the port that is in use. */
   readonly port: number;
 
   /**
-   * Builds the message.
+   * Creates the error, with a message that names the address.
    *
-   * @param host The address.
+   * @param host The host name or IP address on which the node tried to listen.
    */
   constructor(host: string, port: number) {
     super(`Cannot listen on ${host}:${port}: The port is taken`);
@@ -189,16 +207,16 @@ export interface Resources {
   /** Returns what the process uses now. */
   usage(): ProcessUsage;
   /**
-   * Returns how many more files the process may open, at most `countMax`.
+   * Returns how many more files the process may open, counting no further than `countMax`.
    *
    * @param path A file or directory that the process may read.
    */
   freeDescriptors(path: string, countMax: number): number;
 }
 
-/** The limits of a process. */
+/** The memory limits of a process. */
 export interface MemoryLimits {
-  /** The memory of its cgroup or machine. */
+  /** The memory limit of the process's cgroup, or else the memory of the machine. */
   readonly memoryBytes: number;
   /** The limit of V8's heap. */
   readonly heapBytes: number;
@@ -209,6 +227,6 @@ export interface ProcessUsage {
   readonly residentBytes: number;
   /** The used part of V8's heap. */
   readonly heapUsedBytes: number;
-  /** Its CPU time so far, in user and kernel mode. */
+  /** The CPU time that the process has used so far, in user and kernel mode. */
   readonly cpuMs: number;
 }

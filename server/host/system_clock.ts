@@ -6,7 +6,8 @@ class SystemTimer implements Timer {
   readonly #id: ReturnType<typeof setTimeout>;
 
   constructor(delayMs: number, ring: () => void) {
-    // The runtime drops the fraction. A timer that rings early is set again, and wakes the node twice.
+    // Round up, because the runtime drops the fraction. A timer that fires early would be set
+    // again, and wake the node twice.
     this.#id = setTimeout(ring, Math.max(0, Math.ceil(delayMs)));
   }
 

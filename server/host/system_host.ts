@@ -11,7 +11,10 @@ import { systemNetwork } from "./system_network.ts";
 import { systemRandomBytes } from "./system_random.ts";
 import { systemResources } from "./system_resources.ts";
 
-/** This process and its machine. The nodes of one process share the scheduler, as they share the thread. */
+/**
+ * The real host: this process and its machine. All nodes of a process share its scheduler, since
+ * they share the thread.
+ */
 export const systemHost: Host = {
   clock: systemClock,
   scheduler: new Scheduler({

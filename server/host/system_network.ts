@@ -40,7 +40,8 @@ function openPort({ host, port }: PortAddress): Deno.TcpListener {
     return Deno.listen({ hostname: host, port });
   } catch (error) {
     if (error instanceof Deno.errors.AddrInUse) throw new PortTakenError(host, port);
-    // The error keeps its class, by which a program tells the causes apart.
+    // Only the message is changed, so that a program can still tell the causes apart by the error's
+    // class.
     if (error instanceof Error) {
       const reason = error instanceof Deno.errors.AddrNotAvailable
         ? "This machine has no such address"
@@ -53,7 +54,7 @@ function openPort({ host, port }: PortAddress): Deno.TcpListener {
   }
 }
 
-/** Waits for a connection whose client is still there. */
+/** Accepts the next connection, and skips those whose client has already disconnected. */
 async function accept(listener: Deno.TcpListener): Promise<IncomingConnection> {
   for (;;) {
     const stream = await listener.accept().catch((error) => {
@@ -70,7 +71,10 @@ async function accept(listener: Deno.TcpListener): Promise<IncomingConnection> {
   }
 }
 
-/** The errors of `accept` for a client that has gone already. They say nothing about the next one. */
+/**
+ * The errors of `accept` that only mean that a client has already disconnected. The port still
+ * works.
+ */
 const CLIENT_ERRORS = [
   Deno.errors.NotConnected,
   Deno.errors.ConnectionAborted,

@@ -1,5 +1,6 @@
-// Sends a request without TLS on a connection of its own, which passes no proxy. `fetch` avoids a proxy
-// only at the price of two lookups in a row, of which it shares neither with the node's other dials.
+// Sends a request without TLS on a connection of its own, bypassing any proxy. `fetch` could avoid
+// a proxy only with two DNS lookups in a row, neither of which is shared with the node's other
+// connection attempts.
 
 import { type IncomingMessage, request } from "node:http";
 import { arrayBuffer } from "node:stream/consumers";
@@ -10,7 +11,8 @@ import type { OutgoingRequest } from "./host.ts";
 const BROKEN_OFF = "The connection has closed before the end of a response";
 
 /**
- * Returns the whole response from an `http:` URL.
+ * Sends a request to an `http:` URL without a proxy, and returns the response once its body has
+ * arrived.
  *
  * @throws {Error} if the connection fails, or the signal aborts
  */

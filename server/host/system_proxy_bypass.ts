@@ -1,15 +1,19 @@
 // HTTP connections without the proxy of the environment: a proxy leads out of a network, not to the
 // members of a cluster or to this machine.
 
-/** The option with which `fetch` or a WebSocket connects directly; to be disposed of after use. */
+/**
+ * Options to spread into those of `fetch` or a WebSocket, so that it connects without a proxy.
+ * Dispose of the object after use.
+ */
 export interface DirectWay extends Disposable {
   /** A client without a proxy; undefined if the runtime's default applies. */
   readonly client?: Deno.HttpClient;
 }
 
 /**
- * Returns a connection to the host of a URL that ignores `HTTP_PROXY`. For `https:` and `wss:` URLs the
- * runtime's default applies, with `HTTPS_PROXY`: a direct connection would be without TLS.
+ * Returns options for `fetch` or a WebSocket that connect to the host of a URL directly, ignoring
+ * `HTTP_PROXY`. For `https:` and `wss:` URLs the runtime's default applies, including
+ * `HTTPS_PROXY`, because the direct connection would have no TLS.
  *
  * @param tls The authorities to trust, and a client certificate with its key, in PEM.
  */

@@ -18,15 +18,15 @@ export const systemResources: Resources = {
 };
 
 /**
- * V8 limits its heap to a little more than half of the machine's memory, or with DENO_USE_CGROUPS of the
- * cgroup's.
+ * The factor for estimating the available memory from V8's heap limit. V8 sets that limit to a
+ * little more than half of the machine's memory, or of the cgroup's with DENO_USE_CGROUPS.
  */
 const MEMORY_PER_HEAP = 1.75;
 
 /**
- * Returns the limits of this process, as far as its permissions show them. With all it sees its cgroup
- * and the parents, and with `--allow-sys=systemMemoryInfo` only its own cgroup. Without that it infers
- * the memory from the heap's limit.
+ * Returns the memory limits of this process, as far as its Deno permissions reveal them. With all
+ * permissions it sees its cgroup and the parents, and with `--allow-sys=systemMemoryInfo` only its
+ * own cgroup. Without that permission it estimates the memory from the heap's limit.
  */
 export function readMemoryLimits(): MemoryLimits {
   const heapBytes = getHeapStatistics().heap_size_limit;
@@ -35,7 +35,8 @@ export function readMemoryLimits(): MemoryLimits {
   }
   const memoryBytes = Math.min(
     Deno.systemMemoryInfo().total,
-    // A Deno that lacks this function is refused by name when the node opens its directory.
+    // Old versions of Deno lack this function. They get a clear error later, when the node opens
+    // its directory.
     process.constrainedMemory?.() || Infinity,
     // Without the permission to read, Deno would ask on the terminal.
     isGranted({ name: "read" }) ? cgroupLimitBytes(readKernelFile) : Infinity,
@@ -47,7 +48,9 @@ function isGranted(permission: Deno.PermissionDescriptor): boolean {
   return Deno.permissions.querySync(permission).state === "granted";
 }
 
-/** Deno opens /proc and /sys only for a program that has all permissions. */
+/**
+ * Reads a file under /proc or /sys; empty if that fails. Deno allows it only with all permissions.
+ */
 function readKernelFile(path: string): string {
   try {
     return Deno.readTextFileSync(path);
@@ -56,7 +59,10 @@ function readKernelFile(path: string): string {
   }
 }
 
-/** Counts by opening files: the runtime tells the limit only to programs that have all permissions. */
+/**
+ * Counts how many more files the process can open by opening them, because the runtime reveals the
+ * limit only to programs that have all permissions.
+ */
 function freeDescriptors(path: string, countMax: number): number {
   using files = new DisposableStack();
   for (let count = 0; count < countMax; count++) {

@@ -8,13 +8,13 @@ import { describeReport } from "./sentences.ts";
 
 const ORDER: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
-/** One line of a node's log. */
+/** One line of a node's log, with its level, text and event. */
 export interface LogLine {
   /** The level of the line. */
   readonly level: LogLevel;
   /** The id of the node; null until it is known. */
   readonly node: string | null;
-  /** The sentence, without control characters. */
+  /** The text of the line, with control characters replaced by spaces. */
   readonly message: string;
   /** The event, as `raftkv serve --json` prints it. */
   readonly report: NodeReport;
@@ -22,11 +22,14 @@ export interface LogLine {
 
 /** The options of an {@linkcode EventLog}. */
 export interface EventLogOptions {
-  /** The least level to write. */
+  /** The lowest level that is logged. */
   readonly level: LogLevel;
-  /** The id of the node; null if only its events will tell. */
+  /** The id of the node; null if it is not known yet, and is to be taken from a later event. */
   readonly node: string | null;
-  /** The level of a failed attempt that has not lasted; `debug` if not given. */
+  /**
+   * The level for failed attempts that also occur in a healthy start (see `isTentative`); `debug`
+   * by default.
+   */
   readonly tentativeLevel?: LogLevel;
   /** Receives each line. */
   readonly write: (line: LogLine) => void;
@@ -43,7 +46,10 @@ export class EventLog {
     this.#node = options.node;
   }
 
-  /** Writes the line of an event if its level is high enough, and follows the node's id. */
+  /**
+   * Logs an event if its level is high enough. If the event carries the node's id, that id is used
+   * from then on.
+   */
   add(event: NodeEvent): void {
     if ("nodeId" in event) this.#node = event.nodeId ?? this.#node;
     this.addReport(reportOf(event));
@@ -54,13 +60,16 @@ export class EventLog {
     const { tentativeLevel = "debug" } = this.#options;
     const level = isTentative(report) ? tentativeLevel : LEVELS[report.event];
     if (ORDER.indexOf(level) < ORDER.indexOf(this.#options.level)) return;
-    // A reason may quote a file or another node.
+    // A reason may quote text from a file or another node, so remove control characters.
     const message = describeReport(report, this.#node).replaceAll(/\p{Cc}+/gu, " ");
     this.#options.write({ level, node: this.#node, message, report });
   }
 }
 
-/** Returns a line as text. Pass no time if the reader adds its own, as the system journal does. */
+/**
+ * Formats a log line as text. Pass null for `time` if the destination adds its own timestamps, as
+ * the system journal does.
+ */
 export function formatLine({ level, node, message }: LogLine, time: Date | null): string {
   const text = `${level.toUpperCase().padEnd(5)} ${node ?? "-"} ${message}`;
   return time === null ? text : `${time.toISOString()} ${text}`;

@@ -3,7 +3,7 @@
 import type { LogLevel } from "../config/config.ts";
 import type { NodeReport } from "./reports.ts";
 
-/** The level of each event, unless it is a tentative failure. */
+/** The log level of each event. It does not apply to reports for which `isTentative` is true. */
 export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   request: "debug",
   applied: "debug",
@@ -50,7 +50,10 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   failed: "error",
 };
 
-/** Whether a report is of a failed attempt that a healthy start has, too. The node warns if it lasts. */
+/**
+ * Whether a report is about a failed attempt to connect or join that also occurs in a healthy
+ * start. If the failure persists, the node emits a separate warning.
+ */
 export function isTentative(report: NodeReport): boolean {
   return report.event === "joining" ||
     (report.event === "peer_down" && report.isTentative === true);

@@ -2,7 +2,7 @@
 
 import type { NodeEvent } from "../monitor/node_events.ts";
 
-/** One log line of a node. */
+/** An event of a node in the JSON form that `raftkv serve --json` prints, one per line. */
 export type NodeReport =
   | {
     readonly event: "started";
@@ -31,7 +31,7 @@ export type NodeReport =
     readonly event: "leader_lost";
     readonly leader: string;
     readonly term: number;
-    /** The reason why the node itself has stepped down. */
+    /** Why this node stepped down, if it was the leader itself. */
     readonly reason?: string;
   }
   | AsReport<Extract<NodeEvent, { kind: "stalled" | "stall_ended" }>>
@@ -57,12 +57,12 @@ export type NodeReport =
   | { readonly event: "failed"; readonly message: string }
   | { readonly event: "stopped" };
 
-/** An event with all its fields. */
+/** The report type of an event that keeps all its fields, with `kind` renamed to `event`. */
 type AsReport<Event> = Event extends { readonly kind: infer Kind }
   ? Omit<Event, "kind"> & { readonly event: Kind }
   : never;
 
-/** Returns the log line of an event. */
+/** Converts an event of a node to the JSON form that is logged. */
 export function reportOf(event: NodeEvent): NodeReport {
   switch (event.kind) {
     case "started":

@@ -13,7 +13,7 @@ const UNPROTECTED = {
     "--tls-ca: see docs/security.md#add-tls-to-a-running-cluster",
 } as const;
 
-/** Returns a log line as text. */
+/** Returns the sentence that the log shows for a report. `node` is the id of the logging node. */
 export function describeReport(report: NodeReport, node: string | null): string {
   switch (report.event) {
     case "started":
@@ -106,7 +106,7 @@ function describeStall(
     : `no longer waits for ${awaited}, after ${seconds} s`;
 }
 
-/** Returns a warning about the clock of a peer. */
+/** Returns the warning that a peer's clock is ahead of or behind that of `observer`. */
 export function describeSkew(
   { peer, skewMs }: { readonly peer: string; readonly skewMs: number },
   observer = "this node",

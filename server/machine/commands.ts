@@ -7,19 +7,23 @@ const encoder = new TextEncoder();
 /**
  * Returns the JSON of a command.
  *
- * @throws {TypeError} if JSON cannot express the command, or would empty a part of it
+ * @throws {TypeError} if JSON cannot express the command, or would turn a part of it, such as a
+ *   `Set`, into `{}`
  */
 export function encodeCommand(command: unknown): Uint8Array {
   const text = JSON.stringify(command);
   if (text === undefined) {
     throw new TypeError(`Cannot encode a command: JSON has no value of the type ${typeof command}`);
   }
-  // A replacer is slow, and each emptied part shows in the text.
+  // A replacer is slow, so use it only if the text shows an empty object.
   if (text.includes("{}")) JSON.stringify(command, refuseEmptied);
   return encoder.encode(text);
 }
 
-/** Refuses an object of which JSON keeps nothing, such as a Set, an Error or one with only private fields. */
+/**
+ * A replacer for `JSON.stringify` that throws for an object that would become `{}` and lose its
+ * content, such as a Set, an Error or an object with only private fields.
+ */
 function refuseEmptied(name: string, part: unknown): unknown {
   if (typeof part !== "object" || part === null || Object.keys(part).length > 0) return part;
   if ("length" in part || JSON.stringify(part) !== "{}") return part;

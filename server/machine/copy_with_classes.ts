@@ -1,9 +1,13 @@
-// Copies a result for the caller at a sole member. No message carries that result, so instances keep their
-// classes, and programs call their methods.
+// Copies the result of a command for the caller on a node that is the only member. Such a result
+// never crosses the network, so instances can keep their classes, and programs can call their
+// methods.
 
 import { mayHavePrivateMembers } from "./private_members.ts";
 
-/** Returns a deep copy. It shares constants, and objects whose content only their class can read. */
+/**
+ * Returns a deep copy whose objects keep their classes. It does not copy frozen objects of
+ * primitives, nor objects with private or built-in content that it cannot read.
+ */
 export function copyWithClasses<Value>(root: Value): Value {
   const copies = new Map<object, object>();
   const copyOf = (value: unknown): unknown => {

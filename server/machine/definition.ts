@@ -1,8 +1,8 @@
 // The functions with which a program defines a state machine of its own.
 //
-// A node trusts a program that defines both `snapshot` and `restore`, and still reads the default
-// snapshots from before. With only one of them, JSON stands in for the other, and the state must
-// come back equal.
+// If a program defines both `snapshot` and `restore`, the node does not compare the restored state
+// with the original, and can still read earlier snapshots in the default format. If it defines only
+// one of them, JSON takes the place of the other, and the restored state must equal the original.
 
 /** The position, time and version of a command. They are the same on every node. */
 export interface ApplyContext {
@@ -17,7 +17,7 @@ export interface ApplyContext {
   readonly version: number;
 }
 
-/** The effect of a command. */
+/** What `apply` returns for a command: the new state and the result. */
 export interface Applied<State, Result> {
   /** The new state. */
   readonly state: State;
@@ -63,7 +63,10 @@ export type MachineResult<Result> =
   | {
     readonly kind: "refused";
     readonly message: string;
-    /** Whether a later version began before the command was committed, so that `apply` never got it. */
+    /**
+     * Set if the cluster switched to a later version of the machine before the command was
+     * committed, so that `apply` was never called for it.
+     */
     readonly isSuperseded?: true;
     /** Whether `apply` returned a result that is not JSON, and may have changed the old state in place. */
     readonly mayHaveChanged?: true;

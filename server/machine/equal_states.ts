@@ -1,10 +1,13 @@
-// Compares a state with the one that has come back from its JSON.
+// Compares a state with its copy after a round trip through a snapshot.
 
 import { isDeepStrictEqual } from "node:util";
 
 type Fields = Record<PropertyKey, unknown>;
 
-/** Whether two states are deeply equal, if a field that is `undefined` counts as a missing one. */
+/**
+ * Whether two states are deeply equal. A field that is `undefined` counts as equal to a missing
+ * one.
+ */
 export function areStatesEqual(state: unknown, restored: unknown): boolean {
   // The usual case, at a lower cost.
   if (isDeepStrictEqual(state, restored)) return true;

@@ -3,10 +3,13 @@
 
 const FIELD = /\.(#[\w$]+)(?![\w$(])/g;
 
-/** The declaration of a member that belongs to the class, and not to its instances. */
+/** Matches the declaration of a static private member in the source of a class. */
 const STATIC_MEMBER = /\bstatic\s{0,8}(?:get\s{0,8})?(#[\w$]+)/g;
 
-/** A field in a WeakMap, as programs write it and as compilers emit it for older targets. */
+/**
+ * Matches source code that keeps a private field in a WeakMap, as programs write it by hand and
+ * compilers emit it for older targets.
+ */
 const WEAK_FIELD = /(?:(?<!\bReflect)\.set|private\w{0,16})\(this,/i;
 
 /** Whether an object may hold data that only its class can read. */

@@ -1,8 +1,8 @@
 // Runs the functions of a program as a replicated state machine.
 //
-// It has two versions. The cluster version says which formats of RaftKV all members read, as in the store.
-// The version of the machine says which behaviour of `apply` they all have. A leader raises both with one
-// command, once every member has reported them.
+// Two version numbers matter. The cluster version says which formats of RaftKV all members read, as
+// in the store. The version of the machine says which behaviour of `apply` they all have. A leader
+// raises both with one command, once every member has reported them.
 //
 // A mistake in the program's functions can lose the state. The entry has its usual effect even then, since
 // members of all releases must agree on it. But from then on only the log holds the state, so the instance
@@ -45,10 +45,13 @@ import {
 } from "./results.ts";
 import { copyOfBytes, dismissPromise, mistakeOfApply } from "./state_loss.ts";
 
-/** A machine with any types. */
+/** A `ProgramMachine` with any types of state, command, result and query. */
 export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknown, unknown>;
 
-/** The cluster version with which the entries and snapshots of this machine begin. */
+/**
+ * The first cluster version in which a custom state machine's entries and snapshots carry a
+ * version.
+ */
 const VERSIONED = VERSIONS.machineVersions.state;
 
 /** The instance of a program's state machine on one node. */
@@ -56,9 +59,12 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   implements StateMachine<MachineResult<Result>> {
   /** The versions that the program declares. */
   readonly versions: readonly number[];
-  /** Whether older releases of RaftKV must read its snapshots until the cluster version excludes them. */
+  /**
+   * If true, snapshots stay in a format that older releases of RaftKV can read, until the cluster
+   * version excludes those releases.
+   */
   isReadByOlderReleases = false;
-  /** Whether its node is the only member. */
+  /** Returns whether the node is the only member of its cluster. */
   isSoleMember: () => boolean = () => false;
   readonly #definition: StateMachineDefinition<State, Command, Result, Query, Answer>;
   #head: MachineHead = FIRST_HEAD;
@@ -101,7 +107,10 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return this.#head.clusterVersion;
   }
 
-  /** The id that tells its backups from those of a lost predecessor; null until a leader has drawn one. */
+  /**
+   * The random id that tells this store's backups from those of an earlier store; null until a
+   * leader has generated it.
+   */
   get storeId(): string | null {
     return this.#head.storeId;
   }
@@ -111,12 +120,17 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return this.#savedBytes;
   }
 
-  /** The first mistake of the program that has lost the state; null without one. Nothing clears it. */
+  /**
+   * Describes the first mistake in the program's functions that has lost the state, such as an
+   * `apply` that returned a promise; null if there was none. It is never cleared.
+   */
   get loss(): string | null {
     return this.#loss;
   }
 
-  /** The reason why the state was unsavable at the last attempt, or is lost; else null. */
+  /**
+   * Why the state is lost, or why the last attempt to save it failed; null if neither is the case.
+   */
   get saveFailure(): string | null {
     return this.#loss ?? this.#lastFailure;
   }
@@ -179,8 +193,8 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   /**
-   * Returns the present state in slices. It is encoded at once, in case `apply` changes it in place. The
-   * iteration throws a `DecodeError` if the state would not come back equal.
+   * Returns the present state in slices. It is encoded at once, in case `apply` changes it in
+   * place. The iteration throws a `DecodeError` if the state could not be restored exactly.
    */
   snapshot(): Iterable<Uint8Array> {
     const limits = {
@@ -203,9 +217,10 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   /**
-   * Returns the present state for a backup, which no member has to read.
+   * Encodes the current state for a backup. The format is not limited by what older members can
+   * read.
    *
-   * @throws {DecodeError} if it would not come back
+   * @throws {DecodeError} if the state cannot be saved or restored
    */
   backup(): readonly Uint8Array[] {
     try {
@@ -217,10 +232,13 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     }
   }
 
-  /** Converts the state as a dry run. Returns the reason why a snapshot cannot keep it; else null. */
+  /**
+   * Tries to encode the state, as a dry run of a snapshot. Returns why that fails, or null if it
+   * works.
+   */
   whyUnsavable(): string | null {
     try {
-      // The program's own function need not expect the initial state.
+      // The program's own `snapshot` function may not be prepared for the initial state.
       if (this.#hasDefaultSnapshot || this.#hasExecuted) this.#save(NO_LIMITS);
       return this.saveFailure;
     } catch (error) {
@@ -239,7 +257,8 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
       try {
         reader.finish();
       } catch (error) {
-        // Each snapshot of this machine has passed its verifier.
+        // Every snapshot of this machine was verified before it was stored, so this one is of
+        // another machine.
         const isForeign = error instanceof DecodeError && !(error instanceof UnknownFormatError);
         throw isForeign ? new UnknownFormatError(null) : error;
       }
@@ -247,7 +266,10 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return { push: reader.push, finish };
   }
 
-  /** Checks a snapshot that is to replace the log. A peer of an older release saves even a lost state. */
+  /**
+   * Returns a checker for a snapshot that is to replace the log. It rejects every snapshot once
+   * this node has lost its state, because a peer of an older release saves a snapshot even then.
+   */
   verifier(): StateRestorer {
     const reader = this.backupVerifier();
     const finish = () => {
@@ -257,10 +279,11 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return { push: reader.push, finish };
   }
 
-  /** Checks only that the program can restore a snapshot. */
+  /** Returns a checker that tests only whether the program can restore a snapshot. */
   backupVerifier(): StateRestorer {
     return machineSnapshotReader((snapshot) => {
-      // Its writer has checked it. The restorer refuses it for its version, which says what to do.
+      // Accept a snapshot of an undeclared version, which its writer has checked. `restorer` then
+      // refuses it with an error that tells the operator what to do.
       if (!this.versions.includes(snapshot.head.version)) return;
       try {
         this.#restore(snapshot);
@@ -270,7 +293,9 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     });
   }
 
-  /** Whether the cluster version still admits releases without versions of machines. */
+  /**
+   * Whether the cluster version still admits releases that do not support versioned state machines.
+   */
   get #isUnversioned(): boolean {
     return this.#head.clusterVersion < VERSIONED;
   }
@@ -318,12 +343,12 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     }
   }
 
-  /** Returns the reason to report. */
+  /** Records that a mistake of the program has lost the state, and returns the reason to report. */
   #noteLoss(mistake: string): string {
     return this.#loss ??= `${mistake}, so only the log holds the state`;
   }
 
-  /** Returns the reason to report. */
+  /** Records why saving the state has failed, and returns the reason to report. */
   #noteFailure(error: unknown): string {
     return this.#lastFailure = this.#loss ?? explain(error);
   }
@@ -350,7 +375,10 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return restore === undefined ? this.#requireEqual(bytes, DEFINE_BOTH) : bytes;
   }
 
-  /** JSON stands in for a `snapshot` that is missing, or has returned nothing. */
+  /**
+   * Encodes the state as JSON, if the program's `snapshot` function is missing or has returned
+   * nothing.
+   */
   #jsonBytes(): Uint8Array {
     const bytes = encoder.encode(JSON.stringify(this.#state, refusePrivateFields));
     if (this.#definition.snapshot === undefined) return this.#requireEqual(bytes, DEFINE_BOTH);
@@ -360,7 +388,10 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
       : bytes;
   }
 
-  /** Returns the bytes if the state comes back equal from them. */
+  /**
+   * Returns the bytes if restoring them gives an equal state; otherwise throws a `TypeError` with
+   * `hint`.
+   */
   #requireEqual(bytes: Uint8Array, hint: string): Uint8Array {
     if (areStatesEqual(this.#state, this.#ownState(bytes))) return bytes;
     throw new TypeError(`The restored state would differ from the saved one: ${hint}`);
@@ -398,14 +429,20 @@ const DEFINE_BOTH = "Define both snapshot and restore";
 
 const NO_LIMITS: ReaderLimits = { isJsonOnly: false };
 
-/** Older releases hash the message of a refusal, so this one has the words that V8 gives them. */
+/**
+ * The refusal for an `apply` that returned null or undefined. Older releases include the message in
+ * the state hash, so it repeats the exact words of the V8 error that they get.
+ */
 function refusalOfNothing(returned: null | undefined): MachineResult<never> {
   const message =
     `Cannot destructure property 'state' of 'this[#definition].apply(...)' as it is ${returned}.`;
   return { kind: "refused", message };
 }
 
-/** A replacer for `JSON.stringify`. No comparison would show that private fields are lost. */
+/**
+ * A replacer for `JSON.stringify` that throws for an object with private fields. JSON would drop
+ * them, and comparing the restored state would not reveal that.
+ */
 function refusePrivateFields(_name: string, part: unknown): unknown {
   if (typeof part !== "object" || part === null || !mayHavePrivateFields(part)) return part;
   throw new TypeError(`JSON lacks the private fields of ${part.constructor.name}: ${DEFINE_BOTH}`);
@@ -428,7 +465,7 @@ function explainLimit({ message }: UnsavableValueError, { isJsonOnly }: ReaderLi
     `of RaftKV that agrees to cluster version ${version}`;
 }
 
-/** FNV-1a with 32 bits: detects accidental differences, not forgeries. */
+/** Adds bytes to a 32-bit FNV-1a hash. It detects accidental differences, not forgeries. */
 function mixed(hash: number, bytes: Uint8Array): number {
   let mix = hash;
   for (const byte of bytes) mix = Math.imul(mix ^ byte, 0x0100_0193);

@@ -1,5 +1,5 @@
-// The results of a program's state machine: as its caller gets them, as a leader sends them to the node that
-// has forwarded the command, and as nodes compare them.
+// Encodes and copies the results of a custom state machine: for the caller, for the node that
+// forwarded the command to the leader, and for the hash that nodes compare.
 
 import { LIMITS } from "@raftkv/core";
 import { DecodeError } from "@raftkv/core/codec";
@@ -7,26 +7,30 @@ import { readState, writeState } from "@raftkv/core/internal";
 import { copyWithClasses } from "./copy_with_classes.ts";
 import type { MachineResult } from "./definition.ts";
 
-/** The readers of a result. */
+/** Describes the nodes that will read or hash an encoded result. */
 interface Readers {
-  /** Whether they may run a release before the versions of machines. */
+  /** Whether some of them may run a release that does not support versioned state machines. */
   readonly isForOlderReleases: boolean;
 }
 
-/** The form of a result in tagged JSON. */
+/** A result as it is sent in tagged JSON, which preserves values such as `Map`, `Set` and `Date`. */
 interface Exact<Result> {
   readonly exact: Result;
 }
 
-/** The form of a result in plain JSON. Older releases ignore `exactText`, the text of its other form. */
+/**
+ * A result as it is sent in plain JSON. `exactText` holds its tagged form too; older releases
+ * ignore it.
+ */
 type Plain = MachineResult<unknown> & { readonly exactText?: string };
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /**
- * Returns a copy, as a node that has forwarded the command gets it. A result may be a part of the state,
- * which changes before the caller reads it.
+ * Copies a result for the caller, normally in the form that it would have after a trip over the
+ * network. A copy is needed because a result may be part of the state, which can change before the
+ * caller reads it.
  */
 export function copyOf<Result>(
   result: MachineResult<Result>,
@@ -41,7 +45,7 @@ export function copyOf<Result>(
   return { kind: "applied", result: JSON.parse(JSON.stringify(result)).result };
 }
 
-/** Returns the bytes that a leader sends. */
+/** Encodes a result, for the leader to send to the node that forwarded the command. */
 export function encodeResult(result: MachineResult<unknown>, readers: Readers): Uint8Array {
   const exactText = exactTextOf(result);
   if (exactText !== null && !readers.isForOlderReleases) return encoder.encode(exactText);
@@ -59,14 +63,20 @@ export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
   return json.exactText === undefined ? json : resultIn(json.exactText);
 }
 
-/** Returns the bytes to hash. Older releases include the message of a refusal, which a program may reword. */
+/**
+ * Returns the bytes of a result that go into the state hash. The message of a refusal is left out,
+ * since a program may reword it, except for compatibility with older releases, which include it.
+ */
 export function hashedBytesOf(result: MachineResult<unknown>, readers: Readers): Uint8Array {
   if (result.kind === "applied") return encoder.encode(JSON.stringify(result));
   const message = readers.isForOlderReleases ? result.message : undefined;
   return encoder.encode(JSON.stringify({ kind: result.kind, message }));
 }
 
-/** Returns the tagged JSON of a result; null if its plain JSON is as good, or if it would not come back. */
+/**
+ * Returns the tagged JSON of a result; null if plain JSON loses nothing, or tagged JSON cannot
+ * express it.
+ */
 function exactTextOf(result: MachineResult<unknown>): string | null {
   if (result.kind !== "applied" || !mayNeedTag(result.result)) return null;
   try {

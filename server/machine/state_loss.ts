@@ -1,19 +1,26 @@
 // Recognizes the mistakes with which a program's functions lose its state. Their types forbid them, but
 // `deno run` checks no types.
 
-/** Returns the mistake in a return value of `apply`, as in "a promise"; null if it loses no state. */
+/**
+ * Checks the return value of a program's `apply`. If using it loses the state, describes what was
+ * returned, as in "a promise"; otherwise returns null.
+ */
 export function mistakeOfApply(returned: unknown, stateBefore: unknown): string | null {
   const fields = Object(returned);
   if (dismissPromise(fields)) return "a promise";
   if ("state" in fields) return dismissPromise(fields.state) ? "a promise as the state" : null;
   const hadState = stateBefore !== undefined && stateBefore !== null;
-  // Any other value may be a first state that lacks its wrapper.
+  // Without `state`, only a bare result or an empty object is harmless. Any other value may be the
+  // first state, returned without its `{ state }` wrapper.
   const isOnlyResult = typeof returned === "object" &&
     ("result" in fields || Object.keys(fields).length === 0);
   return !hadState && isOnlyResult ? null : "no state";
 }
 
-/** Returns a copy of the bytes that `snapshot` has returned, in any form; null if they are no bytes. */
+/**
+ * Copies what a program's `snapshot` function has returned into a `Uint8Array`. It accepts buffers
+ * and lists of numbers, and returns null for anything else.
+ */
 export function copyOfBytes(returned: unknown): Uint8Array | null {
   if (returned instanceof Uint8Array) return new Uint8Array(returned);
   if (returned instanceof ArrayBuffer || returned instanceof SharedArrayBuffer) {
@@ -22,12 +29,16 @@ export function copyOfBytes(returned: unknown): Uint8Array | null {
   if (typeof returned !== "object" || returned === null || dismissPromise(returned)) return null;
   if (!("length" in returned || Symbol.iterator in returned)) return null;
   const items = Array.from(returned as ArrayLike<unknown>, (item) => Number(item ?? 0));
-  // A list such as `[count >> 8, count]` relies on the cut to eight bits. A Float64Array does not.
+  // A list such as `[count >> 8, count]` relies on truncation to eight bits, so any finite number
+  // is accepted. A typed array such as a Float64Array would lose data that way.
   const isKept = ArrayBuffer.isView(returned) ? fitsByte : Number.isFinite;
   return items.every(isKept) ? new Uint8Array(items) : null;
 }
 
-/** Returns whether a value is a promise. Nobody awaits it, so this keeps its rejection from ending the process. */
+/**
+ * Returns whether a value is a promise, and if so ignores its rejection. Nobody awaits it, so a
+ * rejection would otherwise end the process.
+ */
 export function dismissPromise(value: unknown): boolean {
   if (!(value instanceof Promise)) return false;
   value.catch(() => {});

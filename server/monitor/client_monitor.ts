@@ -9,21 +9,20 @@ import { ANONYMOUS, type Caller, commonNameOf } from "@raftkv/core/kv";
 import { ownerOf } from "../flow/mod.ts";
 import type { Clock } from "../host/host.ts";
 
-/** The fields of a caller that tell its client. */
+/** The fields of a caller that identify its client: credential and address. */
 export type Sender = Pick<Caller, "credential" | "address">;
 
-/** An open connection. It belongs to the last credential that one of its requests has shown. */
+/** An open connection. It is attributed to the last credential that one of its requests presented. */
 export interface ClientConnection extends Sender {
   credential: string;
 }
 
-/** A stream with watches. */
+/** A connection or stream that holds watches, for counting the watches of each client. */
 export interface WatchOwner {
   readonly caller: Sender;
   countWatches(): number;
 }
 
-/** Dependencies of the monitor. */
 export interface ClientMonitorOptions {
   readonly clock: Pick<Clock, "nowMs">;
   /** Returns the name of a caller's token, if that is valid. */
@@ -32,15 +31,23 @@ export interface ClientMonitorOptions {
 
 type Row = { -readonly [Field in keyof TypeOf<"ClientLoad">]: TypeOf<"ClientLoad">[Field] };
 
-/** The length of a period. A rate covers the last complete one, and the present one. */
+/**
+ * Requests are counted in periods of this length. A reported rate covers the last complete period
+ * and the current one.
+ */
 const PERIOD_MS = 5_000;
-/** The most clients whose requests a period counts apart. */
+/** The maximum number of clients whose requests are counted separately in one period. */
 export const COUNTERS_MAX = 2_048;
-/** A report names so many of the first clients by each figure: a leak of watches sends no requests. */
+/**
+ * A report lists this many top clients for each figure: requests, connections and watches. Requests
+ * alone would miss a client that leaks watches.
+ */
 export const NAMED_BY_FIGURE_MAX = 50;
 const FIGURES = ["requestsPerSecond", "connections", "watches"] as const;
 
-/** The load of one node, by client. */
+/**
+ * Measures the load that each client puts on a node: requests per second, connections and watches.
+ */
 export class ClientMonitor {
   readonly #options: ClientMonitorOptions;
   readonly #connectionLists: (() => Iterable<Sender>)[] = [];
@@ -58,7 +65,7 @@ export class ClientMonitor {
     return this.#previous.counters.size + this.#present.counters.size;
   }
 
-  /** Lets the reports include the open connections that a function lists. */
+  /** Registers a function that lists open connections, so that reports count them. */
   addConnections(list: () => Iterable<Sender>): void {
     this.#connectionLists.push(list);
   }
@@ -86,7 +93,8 @@ export class ClientMonitor {
       return rows.getOrInsertComputed(`${kind} ${name}`, () => emptyRow(kind, name));
     };
     const others = emptyRow("others", "");
-    // The first requests of a node that has just started are no high rate.
+    // Divide by at least a second, so that the first requests after a start do not show as a high
+    // rate.
     const seconds = Math.max(1, (this.#options.clock.nowMs() - this.#previous.startMs) / 1_000);
     for (const { counters, otherRequests } of [this.#previous, this.#present]) {
       others.requestsPerSecond += otherRequests / seconds;
@@ -104,7 +112,10 @@ export class ClientMonitor {
     return busiestOf([...rows.values()], others);
   }
 
-  /** Wrong tokens get no counters: a client could send a new one with each request. */
+  /**
+   * Finds or creates the counter of a caller. A caller with an invalid token is counted by its
+   * address, since it could send a new token with each request.
+   */
   #counterOf(caller: Caller): Counter {
     const { credential, address } = caller;
     const isNamed = credential !== "" && this.#identify(caller).kind !== "address";
@@ -126,14 +137,14 @@ export class ClientMonitor {
 /** The requests of one client in a period. */
 interface Counter extends Sender {
   requests: number;
-  /** The most requests that the client may have had in counters that were dropped. */
+  /** An upper bound for the requests of this client that were in counters which have been dropped. */
   readonly missedMax: number;
 }
 
 /**
- * The requests of some seconds. When it is full, it drops the lighter half of its counters. A new
- * counter ranks above all dropped ones, as in the algorithm Space-Saving, so a heavy client that
- * comes late displaces earlier ones.
+ * The request counters of one period of a few seconds. When there are too many, the less busy half
+ * is dropped. A new counter ranks above all dropped ones, as in the Space-Saving algorithm, so a
+ * busy client that arrives late still displaces earlier ones.
  */
 class Period {
   readonly startMs: number;

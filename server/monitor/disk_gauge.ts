@@ -2,20 +2,26 @@
 
 import type { Disk, Host } from "../host/host.ts";
 
-/** One measurement. */
+/** The size of a data directory, and the free space of its volume. */
 export interface DiskSpace {
   readonly usedBytes: number;
-  /** Absent if the process may not ask for it. */
+  /** Absent if the process lacks the permission to ask for the free space. */
   readonly freeBytes?: number;
 }
 
 const INTERVAL_MS = 5_000;
 
-/** Measures in the background: a node whose disk hangs must still tell its status. */
+/**
+ * Measures the size and free space of the data directory in the background, so that a node whose
+ * disk hangs can still report its status.
+ */
 export class DiskGauge {
   readonly #host: Host;
   #latest: DiskSpace | null = null;
-  /** Infinite during a measurement, so that a disk that hangs holds only one thread. */
+  /**
+   * When the next measurement is due. It is infinite during a measurement, so that a hung disk
+   * blocks only one thread.
+   */
   #dueMs = 0;
   readonly #waiters = new Set<() => void>();
 

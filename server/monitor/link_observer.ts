@@ -1,17 +1,23 @@
-// Reports the links of a node. Nodes never start at the same instant, nor learn of a new member at the
-// same instant, so attempts to connect fail in every healthy cluster. One rule tells those from a fault,
-// whatever their reason: a failure is tentative until it has lasted for `GRACE_MS`.
+// Reports the state of a node's peer connections. Nodes never start, or learn of a new member, at
+// the same instant, so some attempts to connect fail in every healthy cluster. One rule tells those
+// from a fault, whatever their reason: a failure is tentative until it has lasted for `GRACE_MS`.
 
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";
 import type { NodeEvent } from "./node_events.ts";
 
-/** A silent link breaks after at most 3.5 s, so a node that loses its majority says so within ten. */
+/**
+ * How long a connection failure or a missing majority must last before it is reported as a fault. A
+ * silent link is detected after at most 3.5 s, so a node that loses its majority says so within 10
+ * s.
+ */
 const GRACE_MS = 5_000;
 
-/** More than the time between two reviews. A longer gap is a pause of the process, and does not count. */
+/**
+ * The most time that counts between two calls of `review`, which are normally closer together. A
+ * longer gap means that the process was paused.
+ */
 const GAP_MS_MAX = 1_000;
 
-/** Dependencies of the observer. */
 export interface LinkObserverOptions {
   readonly replica: {
     readonly id: NodeId;
@@ -20,27 +26,36 @@ export interface LinkObserverOptions {
   };
   /** Whether the transport keeps a link to a node, or tries to. */
   readonly isPeer: (id: NodeId) => boolean;
-  /** Whether that link is open. */
+  /** Whether the link to a node is open. */
   readonly isUp: (id: NodeId) => boolean;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
-/** An attempt to connect that has failed, and that no link has followed. */
+/** A failed attempt to connect to a peer, after which no link to that peer has opened. */
 interface Failure {
   readonly peer: NodeId;
   readonly reason: string;
   readonly atMs: number;
-  /** False for a stranger that has dialled this node. */
+  /**
+   * Whether the node was a known peer at the time; false for an unknown node that connected to this
+   * one.
+   */
   readonly wasPeer: boolean;
 }
 
-/** Reports each change of a link, each failure that lasts, and the lack of a majority. */
+/**
+ * Emits events when a peer link opens or closes, when a connection failure persists, and when the
+ * node cannot reach a majority.
+ */
 export class LinkObserver {
   readonly #options: LinkObserverOptions;
   /** The time at which each open link was opened. */
   readonly #links = new Map<NodeId, number>();
   #failures: readonly Failure[] = [];
-  /** The time for which the node had run at the last review. The other times here are readings of it. */
+  /**
+   * How long the node had been running at the last `review`, without pauses of the process. The
+   * times of links, failures and the majority are on this scale.
+   */
   #runMs = 0;
   #reviewedMs: number | null = null;
   /** The last time at which the node had links to a majority, or began to have one again. */
@@ -65,15 +80,22 @@ export class LinkObserver {
     else this.#onFailedAttempt(peer, reason);
   }
 
-  /** Reports that this node has refused an attempt of another, which leaves an open link alone. */
+  /**
+   * Reports that this node has refused another node's attempt to connect. An open link to it stays
+   * open.
+   */
   onRefused(peer: NodeId, reason: string): void {
     const openedMs = this.#links.get(peer);
-    // Both ends may have dialled. Long after that, only a second process has a reason to.
+    // Just after a link has opened, both ends may have dialled at once. Much later, only a second
+    // process with the same id would dial, so that is not tentative.
     if (openedMs === undefined || !this.#hasLasted(openedMs)) this.#onFailedAttempt(peer, reason);
     else this.#options.onEvent({ kind: "peer_down", peer, reason });
   }
 
-  /** Reports what has lasted. */
+  /**
+   * Called periodically. Reports connection failures and a missing majority once they have lasted
+   * for `GRACE_MS`, and reports when the majority is back.
+   */
   review(nowMs: number): void {
     if (this.#isStopped) return;
     this.#runMs += Math.min(nowMs - (this.#reviewedMs ?? nowMs), GAP_MS_MAX);
@@ -86,7 +108,7 @@ export class LinkObserver {
     this.#reviewMajority();
   }
 
-  /** Ends the reviews, since a node that stops gives up its links. */
+  /** Stops the periodic checks, since a stopping node closes its links on purpose. */
   stop(): void {
     this.#isStopped = true;
   }

@@ -1,19 +1,30 @@
-// Tells the operator when the store nears its quota, reaches it, or has room again.
+// Tells the operator when the store nears its quota, reaches it, or has free space again.
 
 import type { MemoryJson } from "@raftkv/core/api";
 import type { NodeEvent } from "./node_events.ts";
 
-/** The time for which a level must stay away before a lower one is reported. A store may hover at a limit. */
+/**
+ * How long memory use must stay below the reported level before a lower level is reported, since a
+ * store may hover around a limit.
+ */
 const CALM_MS = 10_000;
 
-/** A revision of this age may be one of many that the node applies again, after a start or an outage. */
+/**
+ * If the last applied revision is older than this, the node may be replaying its log after a start
+ * or an outage, so its memory use may not be current.
+ */
 const PAST_MS = 10_000;
-/** The time for which the memory must then stay the same before a higher level is reported. */
+/**
+ * While the node may be replaying its log, its memory use must stay unchanged for this long before
+ * a higher level is reported.
+ */
 const SETTLE_MS = 1_000;
 
 const RANKS = { ok: 0, high: 1, full: 2 } as const;
 
-/** Turns changes of the level into events. */
+/**
+ * Emits an event when the store's memory level changes between ok, high and full, without flapping.
+ */
 export class MemoryObserver {
   #level: MemoryJson["level"] = "ok";
   #seenMs = 0;

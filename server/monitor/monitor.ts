@@ -11,15 +11,14 @@ import { Sampler } from "./sampler.ts";
 import { Stalls } from "./stalls.ts";
 import type { Clock, Host, MemoryLimits } from "../host/host.ts";
 
-/** Options of a monitor. */
 interface MonitorOptions extends Partial<Pick<Monitor, "memoryLimits" | "onRequest">> {
   /** Receives the beginning and the end of each stall. */
   readonly onEvent?: (event: NodeEvent) => void;
-  /** Names the tokens of clients. Without it, none is valid. */
+  /** Returns the name of a client's token if it is valid. Without it, no token counts as valid. */
   readonly tokenNameOf?: ClientMonitorOptions["tokenNameOf"];
 }
 
-/** The counters of one node. */
+/** The metrics and other observations of one node, which `/metrics` and the status reports read. */
 export class Monitor implements RequestLog {
   readonly fsync = new Histogram();
   readonly apply = new Histogram();
@@ -58,7 +57,10 @@ export class Monitor implements RequestLog {
     );
   }
 
-  /** Returns the monitor of a route. No client chooses its name, so that their number is limited. */
+  /**
+   * Returns the monitor of a route, and creates it on first use. The name must not come from a
+   * client, so that the number of monitors stays bounded.
+   */
   route(method: string, route: string): RouteMonitor {
     const known = this.#routes.get(method)?.get(route);
     if (known !== undefined) return known;

@@ -10,11 +10,12 @@ export type NodeEvent =
   /** The node reads its data directory. Reported once a second if that takes long. */
   | { readonly kind: "reading"; readonly bytesRead: number; readonly bytesTotal: number }
   /**
-   * The disk returned damaged data: so many log entries, or with `isStateLost` the snapshot that the log
-   * begins after. The node fetches them from other members and does not lead until it has them.
+   * The node has found corrupt data on its disk: `lostEntries` log entries, or with `isStateLost`
+   * the snapshot that precedes its log. It fetches them from other members, and does not lead until
+   * it has them.
    */
   | { readonly kind: "damaged"; readonly lostEntries: number; readonly isStateLost: boolean }
-  /** The node has replaced all damaged data. */
+  /** The node has replaced all corrupt data with copies from other members. */
   | { readonly kind: "repaired" }
   /** A snapshot of the leader has replaced the node's state, up to the entry at `index`. */
   | { readonly kind: "snapshot_installed"; readonly index: LogIndex; readonly sizeBytes: number }
@@ -22,7 +23,10 @@ export type NodeEvent =
   | { readonly kind: "short_of_room" }
   /** The disk has free space again. */
   | { readonly kind: "has_room" }
-  /** The store has room again, nears its quota, or refuses to grow. */
+  /**
+   * The store's memory use is back to normal, is near its quota, or has reached it so that the
+   * store refuses to grow.
+   */
   | {
     readonly kind: "memory_ok" | "memory_high" | "memory_full";
     readonly usedBytes: number;
@@ -41,7 +45,9 @@ export type NodeEvent =
   | { readonly kind: "join_stalled"; readonly url: string; readonly problem: string }
   /** The cluster has added the node as a learner. */
   | { readonly kind: "joined"; readonly nodeId: NodeId; readonly clusterId: string }
-  /** A learner has applied the entries up to `appliedIndex` of those up to `commitIndex`. */
+  /**
+   * A learner is catching up: it has applied the log up to `appliedIndex`, and needs `commitIndex`.
+   */
   | {
     readonly kind: "catching_up";
     readonly appliedIndex: LogIndex;
@@ -53,7 +59,10 @@ export type NodeEvent =
     readonly waitsFor: "connection" | "quota";
     readonly problem: string;
   }
-  /** The node has data of its own, so its list of members founds no cluster. */
+  /**
+   * The node's directory already has data, so its `--cluster` list does not bootstrap a new
+   * cluster.
+   */
   | { readonly kind: "list_ignored"; readonly problem: string }
   /** The node was a learner and is a voter now. */
   | { readonly kind: "votes" }
@@ -67,8 +76,9 @@ export type NodeEvent =
     readonly reason?: StepDownReason;
   }
   /**
-   * The node has waited for seconds, or no longer does: for a sync of its disk, or as leader for a commit
-   * or for the follower `peer` to store an entry.
+   * The node has been waiting for seconds (`stalled`), or that wait has ended. `what` is the
+   * awaited work: a sync of its disk, or as leader a commit, or the follower `peer` storing an
+   * entry.
    */
   | {
     readonly kind: "stalled" | "stall_ended";
@@ -104,11 +114,17 @@ export type NodeEvent =
   | { readonly kind: "clock_skew"; readonly peer: NodeId; readonly skewMs: number }
   /** The clock of a peer agrees with this node's again. */
   | { readonly kind: "clocks_agree"; readonly peer: NodeId }
-  /** Members have different contents. Those of one side have the same. */
+  /**
+   * A comparison has found that members hold different data. Each list in `sides` is a group of
+   * members that agree with each other.
+   */
   | { readonly kind: "contents_differ"; readonly sides: readonly (readonly string[])[] }
-  /** Those members agree again, or one side has left the cluster. */
+  /** The members whose data differed agree again, or one of the groups has left the cluster. */
   | { readonly kind: "contents_agree" }
-  /** The node's state has this version. Releases that do not know it cannot be members. */
+  /**
+   * The cluster version in the node's state has risen to `version`. Releases that do not know it
+   * cannot be members.
+   */
   | { readonly kind: "cluster_version"; readonly version: number }
   /** The node cannot accept all connections, and goes on. Reported at most every ten seconds. */
   | { readonly kind: "refusing"; readonly reason: string }
@@ -116,7 +132,10 @@ export type NodeEvent =
   | { readonly kind: "unprotected"; readonly lacks: "tokens" | "tls" }
   /** The node uses the new content of its certificates, secret or root token. */
   | { readonly kind: "reloaded"; readonly what: string }
-  /** The node cannot use the new content, and keeps the old one. */
+  /**
+   * The file of the certificates, secret or root token has changed but is unusable, so the node
+   * keeps the old one.
+   */
   | { readonly kind: "not_reloaded"; readonly what: string; readonly reason: string }
   /** The node uses a certificate or secret that others may refuse. */
   | { readonly kind: "faulty_credentials"; readonly reason: string }
@@ -124,7 +143,7 @@ export type NodeEvent =
   | { readonly kind: "backup_saved"; readonly file: string; readonly revision: number }
   /** A scheduled backup failed. The node tries again, and reports each reason once. */
   | { readonly kind: "backup_failed"; readonly reason: string }
-  /** At the log level `debug`: the node has answered a request. */
+  /** At the log level `debug`: the node has responded to a request. */
   | {
     readonly kind: "request";
     readonly requestId: string;
@@ -151,7 +170,10 @@ export type NodeEvent =
   /** The node has closed its files and its port. */
   | { readonly kind: "stopped" };
 
-/** Adds to the reason of a refused connection what the operator can do. */
+/**
+ * Appends advice for the operator to the reason why a peer connection failed, if the reason is a
+ * known one.
+ */
 export function explainRefusal(reason: string): string {
   const [, refusal = ""] =
     /(?:^Peer refused|^Refused the peer|server response): (\w+)$/.exec(reason) ?? [];
@@ -195,7 +217,7 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
   ],
 ]);
 
-/** The state of a replica that events report changes of. */
+/** The parts of a replica's state that `ReplicaObserver` watches for changes. */
 export type ObservedState = Pick<
   Replica<unknown>,
   | "id"
@@ -208,7 +230,10 @@ export type ObservedState = Pick<
   | "contents"
 >;
 
-/** Reports each change of a replica's leader, damage and disk space, and of its peers' clocks and contents. */
+/**
+ * Emits an event for each change of a replica's leader, corrupt data or disk space, and when a
+ * peer's clock or contents start or stop to differ.
+ */
 export class ReplicaObserver {
   readonly #onEvent: (event: NodeEvent) => void;
   #leaderId: NodeId | null = null;
@@ -222,7 +247,7 @@ export class ReplicaObserver {
     this.#onEvent = onEvent;
   }
 
-  /** Compares the state with that of the last call. */
+  /** Compares the state with that of the previous call, and emits an event for each change. */
   review(state: ObservedState): void {
     const { leaderId, term, damage, isShortOfRoom } = state;
     if (leaderId !== this.#leaderId || (leaderId !== null && term !== this.#term)) {
@@ -254,7 +279,7 @@ export class ReplicaObserver {
 
   #compareClocks({ reports }: ObservedState): void {
     for (const [peer, { skewMs }] of reports) {
-      // The gap between the two thresholds keeps a clock near one of them out of the log.
+      // The gap between the two thresholds keeps a clock near the limit from flooding the log.
       if (Math.abs(skewMs) < CLOCK_SKEW_MS_MAX / 2) {
         if (this.#skewed.delete(peer)) this.#onEvent({ kind: "clocks_agree", peer });
       } else if (Math.abs(skewMs) > CLOCK_SKEW_MS_MAX && !this.#skewed.has(peer)) {

@@ -8,19 +8,25 @@ import type { NodeEvent } from "./node_events.ts";
 
 type Onset = TypeOf<"Onset">;
 
-/** The beginning of a trouble, by both clocks. */
+/** When a problem began, by the wall clock and the monotonic clock. */
 interface StartTime {
   readonly timeMs: number;
   readonly monotonicMs: number;
-  /** Whether the node saw the trouble begin. */
+  /** Whether the node saw the problem begin. If not, it may have begun earlier. */
   readonly isExact: boolean;
 }
 
-/** Remembers when links broke, the leader was lost, and memory or disk became scarce. */
+/**
+ * Remembers when each current problem of a node began: a broken peer link, a lost leader, or a
+ * shortage of memory or disk space.
+ */
 export class Onsets {
   readonly #clock: Clock;
   readonly #start: StartTime;
-  /** Null while a link is up. A peer that was never connected has no entry. */
+  /**
+   * For each peer, when its link broke; null while the link is up. A peer that was never connected
+   * has no entry.
+   */
   readonly #links = new Map<NodeId, StartTime | null>();
   #leaderless: StartTime | null;
   #memory: StartTime | null = null;
@@ -41,7 +47,9 @@ export class Onsets {
     if (this.#links.get(peer) === null) this.#links.set(peer, this.#now({ isExact: true }));
   }
 
-  /** Notes the beginning or end of another trouble. */
+  /**
+   * Records the start or end of a problem with the leader, memory or disk space, from a node event.
+   */
   onEvent({ kind }: NodeEvent): void {
     if (kind === "leader_lost") this.#leaderless = this.#now({ isExact: true });
     else if (kind === "leader_elected") this.#leaderless = null;
@@ -49,7 +57,8 @@ export class Onsets {
     else if (kind === "has_room") this.#shortOfRoom = null;
     else if (kind === "short_of_room") this.#shortOfRoom = this.#now({ isExact: false });
     else if (kind === "memory_high" || kind === "memory_full") {
-      // A node that replays its log, or catches up, finds a store full that has long been so.
+      // Not exact: a node that replays its log or catches up may find a store that has long been
+      // full.
       this.#memory = this.#now({ isExact: false });
     }
   }
@@ -60,7 +69,7 @@ export class Onsets {
     return beginning === null ? null : this.#onsetOf(beginning ?? this.#start);
   }
 
-  /** The onsets of the node's other troubles. */
+  /** When each of the node's current problems with the leader, memory and disk space began. */
   get own(): NonNullable<ClusterStatusAnswer["since"]> {
     return {
       ...this.#leaderless && { leaderless: this.#onsetOf(this.#leaderless) },

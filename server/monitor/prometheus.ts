@@ -10,15 +10,15 @@ export type Series = readonly [labels: Labels, value: number | Histogram];
 const BOUNDS_MS = Array.from({ length: 17 }, (_, at) => 0.125 * 2 ** at);
 const BOUND_LABELS = [...BOUNDS_MS.map((ms) => `"${ms / 1_000}"`), '"+Inf"'];
 
-/** The number and the sum of durations. */
+/** The count and the sum of the durations that a histogram has recorded. */
 export interface Total {
   readonly count: number;
   readonly sumMs: number;
 }
 
-/** Counts durations. */
+/** A Prometheus histogram of durations, with fixed buckets. */
 export class Histogram {
-  /** One for each bound, and one for longer durations. */
+  /** The count of each bucket: one for each bound, and one for longer durations. */
   readonly #counts = new Float64Array(BOUNDS_MS.length + 1);
   #sumMs = 0;
 
@@ -35,7 +35,7 @@ export class Histogram {
     this.#sumMs += durationMs;
   }
 
-  /** Returns its lines, in seconds. */
+  /** Formats the histogram in the Prometheus text format, with durations in seconds. */
   text(name: string, labels: Labels): string {
     let count = 0;
     const start = `${name}_bucket{${[...pairsOf(labels), "le="]}`;
@@ -45,7 +45,10 @@ export class Histogram {
   }
 }
 
-/** Returns the lines of a metric. The end of its name says its type. */
+/**
+ * Formats a metric in the Prometheus text format. The suffix of its name decides its type: `_total`
+ * is a counter, `_duration_seconds` a histogram, and anything else a gauge.
+ */
 export function metric(
   name: string,
   help: string,

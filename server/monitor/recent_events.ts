@@ -32,7 +32,7 @@ export class RecentEvents {
       case "peer_up":
         return this.#push({ ...event, timeMs });
       case "peer_down": {
-        // Every attempt to reconnect may fail again.
+        // Every attempt to reconnect may fail again, so repeats are not recorded.
         const last = this.#events[this.#lastIndexOf(event.peer)];
         const isNew = last?.kind !== "peer_down" || (last.isTentative && !event.isTentative);
         if (isNew) this.#push({ ...event, timeMs });

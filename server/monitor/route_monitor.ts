@@ -24,7 +24,7 @@ import { Histogram } from "./prometheus.ts";
 import { rpcAttributesOf } from "./rpc_span.ts";
 import type { Clock } from "../host/host.ts";
 
-/** A request that has begun. */
+/** A request in progress, with what is needed to record its duration and end its trace span. */
 export interface Observation {
   readonly caller: Caller;
   readonly startMs: number;
@@ -37,7 +37,7 @@ export interface TracedRequest {
   readonly headers: { get(name: string): string | null | undefined };
 }
 
-/** Returns the headers with which a request of the node's own program joins the active trace. */
+/** Returns the HTTP headers that make an embedding program's request part of its active trace. */
 export function activeTraceHeaders(): Record<string, string> {
   const headers = {};
   propagation.inject(contexts.active(), headers);
@@ -55,12 +55,15 @@ export interface EndedRequest {
   readonly revision: number;
 }
 
-/** The receiver of requests, if they are logged. */
+/** Holds the callback that logs each finished request; that is null if requests are not logged. */
 export interface RequestLog {
   readonly onRequest: ((request: EndedRequest) => void) | null;
 }
 
-/** The requests of one method and path, or of one operation over WebSockets. */
+/**
+ * Records metrics, log events and trace spans for the requests of one HTTP route or WebSocket
+ * operation.
+ */
 export class RouteMonitor {
   readonly labels: { readonly method: string; readonly route: string };
   /** The number of responses, by HTTP status. */
@@ -91,7 +94,10 @@ export class RouteMonitor {
     return { caller, startMs: this.#clock.nowMs(), span: this.#startSpan(request) };
   }
 
-  /** Notes that a call of gRPC begins. Its caller must use {@linkcode count}, and end the span. */
+  /**
+   * Records that a gRPC call begins. The caller must later call {@linkcode count}, and end the span
+   * itself.
+   */
   beginRpc(caller: Caller, request: TracedRequest): Observation {
     const startMs = this.#clock.nowMs();
     if (this.#tracer === null) return { caller, startMs, span: undefined };
@@ -115,7 +121,7 @@ export class RouteMonitor {
     if ((traceFlags & TraceFlags.SAMPLED) === 0) return undefined;
     const attributes: Attributes = { ...rpc?.attributes };
     if (typeof request === "object") attributes["url.scheme"] = request.url.split(":", 1)[0]!;
-    // Deno exports the span's own field for it empty.
+    // Deno exports the span's own trace state field empty, so add it as an attribute.
     if (traceState !== undefined) attributes["w3c.tracestate"] = traceState.serialize();
     const name = rpc?.name ?? `${this.labels.method} ${this.labels.route}`;
     return this.#tracer.startSpan(name, { kind: SpanKind.SERVER, attributes }, context);

@@ -10,7 +10,7 @@ const STATUS_NAMES = [
   "OUT_OF_RANGE", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED",
 ];
 
-/** The statuses that make the span of a server an error. */
+/** The gRPC statuses for which a server's span is marked as an error. */
 const SERVER_ERRORS: ReadonlySet<string> = new Set(
   ["UNKNOWN", "DEADLINE_EXCEEDED", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS"],
 );

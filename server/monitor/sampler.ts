@@ -8,7 +8,10 @@ const INTERVAL_MS = 2_000;
 const KEPT_MS = 300_000;
 const SYNC_SAMPLES_MIN = 5;
 
-/** The routes that probes and dashboards poll. An idle node should look idle. */
+/**
+ * Matches the routes that probes and dashboards poll. They are left out of the samples, so that an
+ * idle node looks idle.
+ */
 const OBSERVING = /^\/(?:cluster\/|health|livez|readyz|metrics|v1\/(?:node|folder|changes))/;
 
 /** The counters to sample. */
@@ -26,7 +29,10 @@ interface Reading {
   readonly fsyncMs: number | null;
 }
 
-/** Reads the counters every two seconds. All times are those of the monotonic clock. */
+/**
+ * Samples a node's counters every two seconds, to report recent rates and latencies. All times are
+ * monotonic.
+ */
 export class Sampler {
   readonly #counters: Counters;
   #readings: readonly Reading[] = [];
@@ -54,7 +60,10 @@ export class Sampler {
     ];
   }
 
-  /** The median of the samples' sync times, which a single slow sync does not move; null after few. */
+  /**
+   * The median of the samples' mean sync times, which a single slow sync does not move; null while
+   * there are fewer than `SYNC_SAMPLES_MIN` samples with syncs.
+   */
   get medianSyncMs(): number | null {
     const times = this.#readings.slice(1).map(({ fsyncMs }) => fsyncMs).filter((ms) => ms !== null);
     times.sort((a, b) => a - b);

@@ -6,15 +6,24 @@ import type { LogIndex, Member, NodeId, NodeStatus } from "@raftkv/core/raft";
 import { Reminder } from "@raftkv/core/reminder/internal";
 import type { NodeEvent } from "./node_events.ts";
 
-/** A wait of this length is a stall. A request with the default timeout has failed by then. */
+/**
+ * Work that has not advanced for this long counts as stalled. A request with the default timeout
+ * has failed by then.
+ */
 const STALL_MS = 5_000;
 
-/** More than the time between two reviews. A longer gap is a pause of the process, and does not count. */
+/**
+ * The most time that counts between two calls of `review`, which are normally closer together. A
+ * longer gap means that the process was paused.
+ */
 const GAP_MS_MAX = 1_000;
 
 /** The work for which a node waits. */
 export interface PendingWork {
-  /** The number of the oldest write that its disk has not finished; null if there is none. */
+  /**
+   * A number that identifies the oldest unfinished disk write, and changes when that advances; null
+   * if there is none.
+   */
   readonly write: number | null;
   readonly status: Pick<NodeStatus, "role" | "commitIndex" | "lastIndex">;
   readonly members: readonly Pick<Member, "id">[];
@@ -22,7 +31,9 @@ export interface PendingWork {
   readonly followers: ReadonlyMap<NodeId, LogIndex>;
 }
 
-/** The waits of one node. */
+/**
+ * Detects and reports stalls of a node: a disk sync, a commit or a follower that makes no progress.
+ */
 export class Stalls {
   readonly sync: Wait;
   readonly commit: Wait;
@@ -36,7 +47,7 @@ export class Stalls {
     this.commit = new Wait((kind, waitedMs) => onEvent({ kind, what: "commit", waitedMs }));
   }
 
-  /** The stalls, as fields of the status of the node's machine. */
+  /** The current stalls, as fields of the node's host status. */
   get json(): Pick<HostJson, "pendingSyncMs" | "pendingCommitMs" | "stalledFollowers"> {
     const stalledFollowers = [...this.#followers].filter(([, wait]) => wait.isStalled)
       .map(([id, { ms }]) => ({ id, stalledMs: ms }));
@@ -52,7 +63,10 @@ export class Stalls {
     return this.#followers.get(id)?.ms ?? 0;
   }
 
-  /** Compares the pending work with that of the last call. */
+  /**
+   * Called periodically. Measures for how long each kind of pending work has not advanced, and
+   * reports stalls.
+   */
   review({ write, status, members, followers }: PendingWork, nowMs: number): void {
     const time = { nowMs, passedMs: Math.min(nowMs - this.#reviewedMs, GAP_MS_MAX) };
     this.#reviewedMs = nowMs;
@@ -77,7 +91,10 @@ export class Stalls {
 
 type Report = (kind: "stalled" | "stall_ended", waitedMs: number) => void;
 
-/** The wait for one kind of work. It reports stalls that last or repeat at growing intervals. */
+/**
+ * Times the wait for one kind of work. A stall that persists or recurs is reported at growing
+ * intervals.
+ */
 class Wait {
   readonly #report: Report;
   readonly #reminder = new Reminder();

@@ -25,7 +25,7 @@ import type {
 import type { NodeService, NodeServiceOptions } from "./node_service.ts";
 import type { ReplicatedStore } from "./store_service.ts";
 
-/** The time in which a process must answer at its URL, once that is looked up. */
+/** The time within which a process must respond at its URL, not counting the DNS lookup. */
 const REACH_MS_MAX = 1_000;
 
 /** Administers a node with any state machine. */
@@ -39,7 +39,7 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
     this.#options = options;
   }
 
-  /** Ends the requests to other nodes. */
+  /** Aborts the pending requests to other nodes. */
   close(): void {
     this.#closed.abort(new ApiError("stopping"));
   }
@@ -136,9 +136,9 @@ export class StoreAdmin extends NodeAdmin<CommandResult, ReplicatedStore> {
   }
 
   /**
-   * Writes a snapshot of the present state. If the newest one holds that already, the leader first
-   * appends a command without effect: the node keeps two snapshots and the log after the older one, so
-   * only a newer snapshot frees the log that the newest covers.
+   * Writes a snapshot of the present state. If the newest snapshot already holds that state, the
+   * leader first appends a command without effect: the node keeps two snapshots and the log after
+   * the older one, so only a newer snapshot frees the log that the newest covers.
    */
   override async takeSnapshot({ timeoutMs }: TimeLimit): Promise<SnapshotMeta> {
     const { clock } = this.service.host;
@@ -148,12 +148,15 @@ export class StoreAdmin extends NodeAdmin<CommandResult, ReplicatedStore> {
       await new Promise<CommandResult>((resolve, reject) =>
         this.service.proposeThen(NO_EFFECT, { timeoutMs }, { resolve, reject })
       );
-      // The leader answers for a follower, which may not have applied the command yet.
+      // The result comes from the leader, so a follower may not have applied the command yet.
       await this.service.readable({ timeoutMs: endMs - clock.nowMs() });
     }
     return await super.takeSnapshot({ timeoutMs: endMs - clock.nowMs() });
   }
 }
 
-/** Also accepted on a full disk. */
+/**
+ * A command that changes nothing, and only adds an entry to the log. It is accepted even on a full
+ * disk.
+ */
 const NO_EFFECT: Command = { kind: "maintain", compactRevision: 0 };

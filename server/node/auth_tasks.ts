@@ -22,11 +22,17 @@ export class AuthTasks {
   readonly #service: AuthService;
   readonly #version: ClusterVersion;
   readonly #options: AuthTaskOptions;
-  /** The index of the last change of tokens in the log at the start. */
+  /**
+   * The index of the last auth change in the log that the node found at its start; 0 if there is
+   * none.
+   */
   #authIndex = 0;
   #owesWarning: boolean;
   #isWaiting = false;
-  /** No attempt begins before this time. The failure of one causes the next cycle. */
+  /**
+   * The earliest time for the next attempt. A failed attempt triggers another cycle, which would
+   * otherwise retry at once.
+   */
   #dueMs = -Infinity;
 
   constructor(service: AuthService, version: ClusterVersion, options: AuthTaskOptions) {
@@ -40,14 +46,14 @@ export class AuthTasks {
       const isIntact = "payload" in entry;
       const change = isIntact && entry.kind === "command" ? authChangeIn(entry.payload) : null;
       if (change !== null) changes.push(change);
-      // A damaged entry may be a change of tokens, too.
+      // A corrupt entry may be a change of tokens, too.
       if (change !== null || (!isIntact && guard.auth.isUsed)) this.#authIndex = entry.index;
     }
     if (this.#authIndex > 0) guard.pendingAuth = guard.auth.after(changes);
     this.#owesWarning = !isLoopback(options.config.host);
   }
 
-  /** Follows the replica. */
+  /** Called after each cycle of the replica; advances whichever of the tasks are still open. */
   onCycle(nowMs: number): void {
     const { guard, isStopping } = this.#service;
     if (guard.isBehind && this.#authIndex <= this.#service.status().appliedIndex) {
@@ -79,8 +85,9 @@ export class AuthTasks {
     }
     this.#owesWarning = false;
     if (!this.#mustEnable || !this.#version.isUpgrading()) return this.#enable();
-    // Enabling takes the first revision of a new cluster. Before the upgrade it would get no time, and
-    // nobody could tell that the store was empty before it. An upgrade that takes long is not awaited.
+    // Enabling takes the first revision of a new cluster. Before the cluster version is raised,
+    // that revision would get no timestamp, and nobody could tell that the store was empty before
+    // it. So wait for the upgrade, unless it takes too long.
     const enable = () => this.#enable();
     this.#version.await(STATE_VERSIONS.deadlines, LIMIT, { resolve: enable, reject: enable });
   }

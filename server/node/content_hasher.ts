@@ -6,12 +6,15 @@ import type { Host, Timer } from "../host/host.ts";
 
 type HashTask = Extract<StorageTask, { kind: "hash_contents" }>;
 
-// All members hash at the same time, so a write meets a slice at each of its hops. The slices are therefore
-// shorter than the scheduler allows, and a sleep follows each.
+// All members hash at the same time, so a write may be delayed by a slice on each node that it
+// passes. The slices are therefore shorter than the scheduler allows, and a sleep follows each.
 const SLICE_MS = 1;
 const SLEEP_MS = 2;
 
-/** Works on one hash at a time. Of the tasks that arrive meanwhile, it keeps the last. */
+/**
+ * Hashes the store's contents in the background, one task at a time. Of the tasks that arrive
+ * meanwhile, only the last is kept.
+ */
 export class ContentHasher {
   readonly #host: Pick<Host, "clock" | "scheduler">;
   readonly #nodeId: string;
@@ -30,7 +33,7 @@ export class ContentHasher {
     this.#onHashed = options.onHashed;
   }
 
-  /** Begins a task, or lets it wait. */
+  /** Starts a hash task, or queues it in place of any waiting one if another is running. */
   add(task: HashTask): void {
     this.#next = task;
     if (this.#current === null) this.#beginNext();
@@ -73,7 +76,7 @@ export class ContentHasher {
       } while (this.#host.clock.nowMs() < endMs);
       return null;
     } catch (error) {
-      // Contents that cannot be read equal no others.
+      // Unreadable contents get a unique hash, so that they differ from those of every other node.
       return `unreadable (${this.#nodeId}: ${error instanceof Error ? error.name : "error"})`;
     }
   }

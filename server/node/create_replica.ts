@@ -23,13 +23,16 @@ export interface ReplicaSources<Result> {
   /** The members before the first entry of the log. */
   readonly initialConfiguration: Configuration;
   readonly random: Random;
-  /** Returns the sources of the reports to peers. The replica asks only once it runs. */
+  /**
+   * Returns the sources of the status that the replica reports to peers. It is not called before
+   * the replica runs.
+   */
   readonly reported: () => ReportSources;
   /** Returns the protocol version of the link to a peer; 0 if it is not open. */
   readonly protocolVersionWith: (peer: NodeId) => number;
 }
 
-/** Creates a replica that continues from the store. */
+/** Creates a replica from the state that `parts.store` has recovered. */
 export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Result> {
   const { config, incarnation, machine, store, reported, protocolVersionWith } = parts;
   const isOfProgram = machine instanceof ProgramMachine;

@@ -1,8 +1,9 @@
-// Serves the calls of the program that embeds a node, without HTTP. They pass the table of operations, as
-// the messages of a WebSocket do. Values cross encoded, so program and store share none.
+// Serves the calls of the program that embeds a node, without HTTP. They use the table of
+// operations, as WebSocket messages do. Values are passed encoded, so the program and the store
+// share no objects.
 //
-// Whatever is unusual is declined before it has any effect, and the client sends it to the Hono app. So
-// one place words the refusal of invalid fields, and one place finds memory for a large body.
+// Any unusual call is declined before it has an effect, and the client then sends it to the Hono
+// app. So only the app has to report invalid fields and to budget memory for a large body.
 
 import { type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
@@ -17,32 +18,37 @@ import type { Services } from "../service/services.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 
 /**
- * A longer response may have been written in a slice of the scheduler. If the program got it there, the
- * scheduler would count the program's work on it as its own, and then sleep for as long.
+ * A response longer than this is handed to the embedding program only in a new turn of the event
+ * loop. It may have been built in a scheduler slice, and the scheduler would count the program's
+ * work on it as part of that slice, and then sleep for as long.
  */
 export const SHORT_RESPONSE_LENGTH_MAX = 4_096;
 
 /**
- * The largest body or Deno KV message of a write that is first in its handle's queue. A handle has only one
- * such write, so it needs no budget. Any other call may be as large as a WebSocket's that needs none.
+ * The size limit for the body or Deno KV message of a direct write that is first in its handle's
+ * queue. A handle has only one such write at a time, so it needs no byte budget. Other direct calls
+ * have the size up to which WebSocket messages need no budget.
  */
 export const ORDERED_BYTES_MAX = 65_536;
 
-/** A call of the program. */
+/** A request that an embedding program makes to its own node, without HTTP. */
 export interface DirectRequest {
   readonly op: OperationName;
-  /** The fields that HTTP has outside of the body, and the bytes of a Deno KV `message`. */
+  /**
+   * The fields that an HTTP request would have outside its body, and the bytes of a Deno KV
+   * `message`.
+   */
   readonly fields: Readonly<Record<string, unknown>>;
-  /** The JSON of the others. */
+  /** The remaining fields as JSON, as in the body of an HTTP request. */
   readonly body: string | undefined;
   readonly token: string | undefined;
-  /** The store that it is meant for. */
+  /** The store that the client expects. The call is declined if the node serves a different one. */
   readonly store: StoreIdentity;
 }
 
-/** The end of a call. */
+/** The response to a request that an embedding program has made to its own node. */
 export interface DirectResponse {
-  /** The JSON of its result, or its failure. */
+  /** The result as JSON text, or the error. */
   readonly content: string | FailureBody["error"];
   /** The node that responds. */
   readonly from: {
@@ -54,13 +60,12 @@ export interface DirectResponse {
   };
 }
 
-/** Dependencies of the calls. */
 export interface DirectCallsOptions {
   readonly operations: ReadonlyMap<string, MessageOperation>;
   readonly onInternalError: (thrown: unknown) => void;
 }
 
-/** The calls of one node's program. */
+/** Executes the requests of an embedding program on its own node, without HTTP. */
 export class DirectCalls {
   readonly #services: Services;
   readonly #options: DirectCallsOptions;
@@ -74,7 +79,7 @@ export class DirectCalls {
   }
 
   /**
-   * Executes a call. Resolves to null if it is declined.
+   * Executes a call. Resolves to null if it is declined, so that the client must use the Hono app.
    *
    * @param options `isOrdered` marks a write for which all later writes of its handle wait.
    */
@@ -96,12 +101,15 @@ export class DirectCalls {
     }
   }
 
-  /** Resolves outside any slice, once the sockets have been polled. */
+  /** Lets the event loop poll the sockets, and resolves outside any scheduler slice. */
   takeBreak(): Promise<void> {
     return this.#breaks.take();
   }
 
-  /** Declines all further calls, and resolves when a break has ended. */
+  /**
+   * Declines all further calls. If calls are paused for the event loop, resolves when that pause
+   * has ended.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#breaks.pending;
@@ -166,7 +174,10 @@ function isTooLarge({ body, fields: { message } }: DirectRequest, isOrdered: boo
   return (isMessage ? message.length : body?.length ?? 0) > bytesMax;
 }
 
-/** Writes a response as part of its read, which is paced. In a burst, each that waited would hold a value. */
+/**
+ * Changes a read so that it builds its whole response text at once, within the paced read.
+ * Otherwise, in a burst, each response that waited to be built would keep a value in memory.
+ */
 function withWholeText(call: ReadCall): ReadCall {
   const respond: ReadCall["respond"] = (reader, context) => {
     const response = call.respond(reader, context);

@@ -1,5 +1,6 @@
-// The service of a node that replicates another state machine than the store. It takes commands and queries
-// from its own program alone. Over HTTP it serves the routes of operators.
+// The service of a node that replicates a custom state machine instead of the key-value store. It
+// takes commands and queries only from its own program. Over HTTP it serves the administrative
+// routes.
 
 import { ApiError, invariant, LIMITS } from "@raftkv/core";
 import { MachineGuard } from "../auth/machine_guard.ts";
@@ -13,7 +14,10 @@ import { createBackups } from "./create_backups.ts";
 import type { NodeApi } from "./node_options.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 
-/** A node without peers sends no message, so its commands need only fit in a record of the log. */
+/**
+ * The maximum size of a command on a node without peers. Such a node sends no messages, so a
+ * command need only fit in a log record.
+ */
 const LONE_PAYLOAD_BYTES_MAX = LIMITS.segmentBytesMax - 1_024;
 
 /** Serves any state machine through one replica. */
@@ -74,14 +78,17 @@ export class MachineService<Result> extends NodeService<Result> {
     else this.awaitState(options).then(resolve, reject);
   }
 
-  /** @throws {ApiError} if the node has not caught up since its start, or lost its state to damage */
+  /** @throws {ApiError} if the node has not caught up since its start, or its state is corrupt */
   requireState(): void {
     if (this.isStateLost) throw stateLostFailure();
     if (!this.hasState) throw catchingUpFailure();
   }
 }
 
-/** Puts the routes of operators in front of a service. The node refuses WebSockets and gRPC. */
+/**
+ * Creates the API of a node with a custom state machine: only the administrative HTTP routes.
+ * WebSockets and gRPC are refused.
+ */
 export function createMachineApi<Result>(
   service: MachineService<Result>,
   options: NodeServiceOptions<Result>,

@@ -17,39 +17,54 @@ import type { DirectCalls } from "./direct_calls.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeResources, NodeService, NodeServiceOptions } from "./node_service.ts";
 
-/** The checks of a log at the start. */
+/** The checks that a state machine applies to the recovered log when its node starts. */
 export interface LogChecks {
-  /** Whether a command is certainly of another kind of state machine. */
+  /** Whether a command in the log was certainly written by a different kind of state machine. */
   readonly isForeign?: (command: Entry) => boolean;
-  /** Throws to refuse the entries after the restored snapshot, before the node serves. */
+  /**
+   * Checks the entries after the restored snapshot before the node serves, and throws to refuse
+   * them.
+   */
   readonly checkLog?: (entries: Iterable<StoredEntry>) => void;
 }
 
 /** The services of a node, and the interfaces through which clients reach them. */
 export interface NodeApi<Service> extends Services<Service> {
   readonly reports: NodeReports;
-  /** The schedule, which the node starts; null if it writes no backups. */
+  /** The backup schedule, which the node must start; null if it writes no backups. */
   readonly backups: ScheduledBackups | null;
   /** The HTTP API. */
   readonly app: Hono;
-  /** Serves a call of the node's own program, if the node has a store. */
+  /** Serves a call of the embedding program without HTTP. Only a key-value node has it. */
   readonly sendDirect?: DirectCalls["send"];
-  /** Lets that program leave the slice in which the Hono app has written a long response. */
+  /**
+   * Lets the embedding program yield to the event loop after the Hono app has built a long
+   * response, so that it continues outside the scheduler's slice.
+   */
   readonly takeBreak?: DirectCalls["takeBreak"];
-  /** Lets that program keep the order of its writes. */
+  /**
+   * Tells the embedding program when the replica has taken a write, so that it can keep its writes
+   * in order.
+   */
   readonly whenProposed?: WhenProposed;
   /** Serves a client's WebSocket. */
   readonly acceptClient: (socket: ClientSocket, request: HttpRequest) => void;
   readonly serveGrpc: GrpcHandler;
-  /** The parts of the service and the interfaces, in the order in which the node calls them. */
+  /**
+   * The lifecycle hooks of the service and the interfaces, in the order in which the node calls
+   * them.
+   */
   readonly parts: readonly NodePart[];
 }
 
 /** The state machine that a node replicates, and its API. */
 export interface Replicated<Result, Service extends NodeService<Result>> extends LogChecks {
-  /** The machine without any state; the node restores its snapshot. */
+  /** The state machine in its initial state; the node restores a snapshot into it. */
   readonly machine: StateMachine<Result>;
-  /** Whether the node may free the slices of its snapshots. Those of a program's machine are the program's. */
+  /**
+   * Whether the node may free a snapshot's buffers after writing them. It must not for a custom
+   * state machine, whose buffers belong to the program.
+   */
   readonly freesSnapshots?: boolean;
   /** Creates the API in front of the replica. */
   readonly createApi: (options: NodeServiceOptions<Result>) => NodeApi<Service>;
@@ -77,7 +92,7 @@ export interface NodeOptions<Result, Service extends NodeService<Result>>
   readonly url: string;
   /** The members before the first entry of the log. */
   readonly initialConfiguration: Configuration;
-  /** Members that another node named while the log names none. */
+  /** The members according to another node, for a node whose own log has no configuration yet. */
   readonly knownMembers: readonly Member[];
   /** URLs of nodes that may know the members. */
   readonly urls: readonly string[];

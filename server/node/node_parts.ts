@@ -1,19 +1,27 @@
-// The parts of a node as one ordered list. Each phase of the node's life calls them from first to last.
+// The lifecycle hooks of a node's components, as one ordered list. In each phase (after a cycle,
+// drain, stop, close) the node calls them from first to last.
 
 import type { Replica } from "@raftkv/core/replica";
 
-/** The hooks of one part. It defines only those of the phases that concern it. */
+/**
+ * The lifecycle hooks of one component of a node. A component defines only the hooks that it needs.
+ */
 export interface NodePart {
-  /** Called after every cycle of the replica, for checks of safety and work that requests wait for. */
+  /**
+   * Called after every cycle of the replica, for safety checks and for work that requests wait for.
+   */
   readonly onCycle?: (nowMs: number) => void;
   /**
-   * Called after a cycle that has changed the node's `Standing`. For housekeeping, it is also
-   * called every 250 to 750 ms, in every role and without a leader.
+   * The periodic check. It is called every 250 to 750 ms, in every role and also without a leader,
+   * and after each cycle that has changed a fact in `Standing`, such as the leader or the members.
    */
   readonly review?: (nowMs: number) => void;
-  /** Whether `review` also follows each cycle that has applied entries. */
+  /** Whether `review` is also called after each cycle that has applied entries. */
   readonly readsState?: true;
-  /** Refuses further work that needs several requests to the replica. Returns whether none is left. */
+  /**
+   * The first step of a graceful stop: refuses new work that takes several requests to the replica.
+   * Returns whether all such work has finished.
+   */
   readonly drain?: () => boolean;
   /** Refuses new work, and ends work that only waits. The node may call it more than once. */
   readonly stop?: () => void;
@@ -25,17 +33,23 @@ export interface NodePart {
 export interface Cycle {
   readonly nowMs: number;
   readonly hasApplied: boolean;
-  /** Whether it has changed the node's standing. */
+  /** Whether the cycle has changed a fact in `Standing`, such as the leader or the members. */
   readonly isChanged: boolean;
 }
 
-/** The shortest time between two reviews that only time causes. The loop's `IDLE_MS_MAX` adds to it. */
+/**
+ * The minimum time between two periodic calls of `NodePart.review`. On an idle node, up to the
+ * loop's `IDLE_MS_MAX` is added.
+ */
 const REVIEW_MS = 250;
 
-/** Runs the phases. */
+/** Calls the lifecycle hooks of a node's components in order. */
 export class NodeParts {
   readonly #parts: readonly NodePart[];
-  /** The calls after a cycle, in the order of the parts. */
+  /**
+   * The hooks to call after a cycle: `always` after an ordinary one, `applied` after one that has
+   * applied entries, and `all` when the periodic check is due.
+   */
   readonly #calls: Record<"always" | "applied" | "all", readonly ((nowMs: number) => void)[]>;
   #reviewAtMs = -Infinity;
 
@@ -64,26 +78,30 @@ export class NodeParts {
     return this.#parts.map((part) => part.drain?.() ?? true).every((isDone) => isDone);
   }
 
-  /** Stops the parts. The replica still answers the requests that it has. */
+  /** Stops the parts. The replica still responds to the requests that it has. */
   stop(): void {
     for (const part of this.#parts) part.stop?.();
   }
 
   /**
-   * Stops all parts, since a node that fails has not done so. Then closes each after the one before it
-   * has finished.
+   * Stops all parts, which has not happened yet if the node has failed. Then closes them one after
+   * another.
    */
   async close(): Promise<void> {
     this.stop();
     for (const part of this.#parts) {
       const closing = part.close?.();
-      // Parts that close at once do so together: no request sees only some of them closed.
+      // Await only real promises, so that parts which close synchronously do so in one step, and no
+      // request sees only some of them closed.
       if (closing !== undefined) await closing;
     }
   }
 }
 
-/** The facts of a node that rarely change, and that its parts must learn in the cycle of a change. */
+/**
+ * Detects changes of the facts that a node's components must learn at once: leader, term, members,
+ * corruption, disk space, differing contents, cluster version and store id.
+ */
 export class Standing {
   #facts: readonly unknown[] = [];
 

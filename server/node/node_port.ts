@@ -15,13 +15,16 @@ import type { NodeApi } from "./node_options.ts";
 import type { NodeResources } from "./node_service.ts";
 import type { Node } from "./running_node.ts";
 
-/** Refuses requests and sockets until it has a node. */
+/**
+ * The listening port of a node. While the node is starting, it responds to health probes and
+ * refuses other requests; afterwards it passes everything to the node.
+ */
 export class NodePort {
   /** The node, once it runs. */
   node: Pick<Node<never, never>, "acceptPeer"> & { readonly api: NodeApi<unknown> } | null = null;
-  /** The reason why the start waits, for operators. */
+  /** Why the start is waiting, as `/health` shows it. */
   problem: string | undefined;
-  /** Takes the sockets of peers until the node runs. */
+  /** While the node heals, accepts the connections of its former peers until the node runs. */
   oldPeers: OldPeers | undefined;
   readonly #resources: NodeResources;
   readonly #opened: AsyncDisposableStack;
@@ -34,9 +37,10 @@ export class NodePort {
   }
 
   /**
-   * Opens the port, unless it is open.
+   * Opens the port unless it is already open, and returns its listener.
    *
-   * @param headers Those of `STARTING_HEADERS` that apply, for other members.
+   * @param headers The `STARTING_HEADERS` with which the starting node describes itself to other
+   *   members.
    */
   open(headers: Record<string, string>, origins = originsOf(this.#resources.config)): NodeListener {
     this.#listener ??= this.#opened.adopt(this.#listen(headers, origins), (port) => port.close());
@@ -81,7 +85,7 @@ export class NodePort {
 }
 
 /**
- * Returns the pages that may use the node.
+ * Returns the check that decides which web origins may use the node.
  *
  * @param loggedUrl The node's URL in the log, if it is there.
  */

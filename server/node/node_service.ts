@@ -33,7 +33,7 @@ import type {
 } from "../service/services.ts";
 import type { NodePart } from "./node_parts.ts";
 
-/** The parts that a node has from the first step of its start. */
+/** The dependencies that exist from the first step of a node's start, before its data is opened. */
 export interface NodeResources {
   readonly host: Host;
   readonly config: NodeConfig;
@@ -49,7 +49,7 @@ export interface NodeServiceOptions<Result> extends NodeResources {
   /** The state machine that the replica applies entries to. */
   readonly machine: StateMachine<Result>;
   readonly replica: Replica<Result>;
-  /** Its log and snapshots. What it has recovered is valid only until the node runs. */
+  /** The node's log and snapshots. `store.recovered` is valid only until the node runs. */
   readonly store: Storage;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
@@ -62,14 +62,14 @@ export interface NodeServiceOptions<Result> extends NodeResources {
   readonly protocolVersionWith: (peer: NodeId) => number;
 }
 
-/** The calls that every node answers. A subclass adds those of its state machine. */
+/** The operations that every node serves, whatever its state machine. Subclasses add the rest. */
 export abstract class NodeService<Result> implements ReportedService {
   readonly host: Host;
   readonly budget: ByteBudget;
   readonly monitor: Monitor;
   /** The requests that wait for a reply of the replica. */
   readonly requests: ReplicaRequests<Result>;
-  /** The node sets it when it learns that it is no member. */
+  /** Set to true when the node learns that it is no longer a member of its cluster. */
   isRemoved = false;
   readonly #options: NodeServiceOptions<Result>;
   #reportedVersion = VERSIONS.first.state;
@@ -103,13 +103,13 @@ export abstract class NodeService<Result> implements ReportedService {
   }
 
   /**
-   * Saves what the next start needs beside the log. The replica has stopped cleanly.
+   * A hook for saving further state, such as a snapshot, after the replica has stopped cleanly.
    *
    * @throws {LostLogError} if the data directory is gone
    */
   async saveAtStop(): Promise<void> {}
 
-  /** Returns its parts for the node's list. */
+  /** Returns the service's lifecycle hooks, which the node adds to its own. */
   parts(): readonly NodePart[] {
     return [
       // First to stop, so that the work which later parts end cannot send a new request.
@@ -145,15 +145,17 @@ export abstract class NodeService<Result> implements ReportedService {
     return this.#options.replica.damage.isStateLost;
   }
 
-  /** Whether the node has caught up since its start, so that it may answer from its own state. */
+  /**
+   * Whether the node has caught up since its start, so that it may serve reads from its own state.
+   */
   get hasState(): boolean {
     return this.#options.replica.hasState;
   }
 
   /**
-   * Resolves when the node may answer from its own state.
+   * Resolves when the node may serve reads from its own state.
    *
-   * @throws {ApiError} `no_leader` if that takes too long, or the node lost its state to damage
+   * @throws {ApiError} `no_leader` if that takes too long, or the node lost its state to corruption
    */
   async awaitState(limit: TimeLimit): Promise<void> {
     if (this.hasState) return;
@@ -191,19 +193,22 @@ export abstract class NodeService<Result> implements ReportedService {
     return false;
   }
 
-  /** Resolves when a read may see the node's state; a linearizable one if no other is given. */
+  /**
+   * Resolves when the node's state may be read with the given consistency; `linearizable` by
+   * default.
+   */
   readable({ consistency = "linearizable", timeoutMs }: CaptureOptions): Promise<unknown> {
     return new Promise((resolve, reject) =>
       this.readThen({ consistency }, { timeoutMs }, { resolve, reject })
     );
   }
 
-  /** Returns the present state as a backup holds it. */
+  /** Encodes the current state for a backup, in slices. */
   backupSlices(): Iterable<Uint8Array> {
     return this.#options.machine.snapshot();
   }
 
-  /** Begins to check the state in a backup; undefined if the machine cannot. */
+  /** Returns a checker for the state in a backup; undefined if the state machine has none. */
   backupVerifier(): StateRestorer | undefined {
     return this.#options.machine.verifier?.();
   }

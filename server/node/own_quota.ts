@@ -18,7 +18,10 @@ interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "
   readonly machine: KvStateMachine;
 }
 
-/** The quota of one process. It changes at most once, when the node has caught up. */
+/**
+ * Decides which memory quota this node reports to its cluster. The value changes at most once, when
+ * the node has caught up and knows the size of the store.
+ */
 export class OwnQuota {
   /** The quota that fits the node's memory, or that the operator has set. */
   readonly fittingBytes: number;
@@ -45,12 +48,18 @@ export class OwnQuota {
     return this.#bytes;
   }
 
-  /** Whether the node has found the store too large for its memory. */
+  /**
+   * Whether the node reports a larger quota than fits its memory, because the existing store needs
+   * it.
+   */
   get isRaised(): boolean {
     return this.#phase === "settled" && this.#bytes > this.fittingBytes;
   }
 
-  /** Reads the latest state once there is a leader. The next review repeats a read that has failed. */
+  /**
+   * Once there is a leader, makes a linearizable read and then settles the quota by the store's
+   * size. If the read fails, the next call repeats it.
+   */
   review(): void {
     if (this.#phase !== "behind") return;
     const service = this.#service;
@@ -68,7 +77,10 @@ export class OwnQuota {
 
 const LIMIT = { timeoutMs: 5_000 };
 
-/** Returns the node's last quota in its log or snapshot. */
+/**
+ * Returns the quota that the log or the snapshot last recorded for this node; undefined if there is
+ * none.
+ */
 function recordedBytes(
   service: QuotaService,
   { machine, store }: OwnQuotaOptions,
@@ -83,8 +95,9 @@ function recordedBytes(
 }
 
 /**
- * Whether the node was a voter before this start. Its quota may not be recorded: after an early release,
- * a restore or the loss of its snapshot. A learner without a recorded quota is new, or waits for memory.
+ * Whether the node was a voter before this start. A voter may have no recorded quota after an
+ * upgrade from an early release, a restore, or the loss of its snapshot. A learner without one is
+ * new, or is waiting for more memory.
  */
 function hasVoted(service: QuotaService): boolean {
   const { learners, members } = service.membership().configuration;

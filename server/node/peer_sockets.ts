@@ -14,7 +14,7 @@ export class PeerSockets {
   readonly #credentials: Credentials;
   readonly #servers: TrustedConnections;
   readonly #dialed = new Set<MovingSocket>();
-  /** By the id that the dialer has chosen. */
+  /** The accepted TLS links, by the id that the dialing node has chosen for each. */
   readonly #accepted = new Map<string, MovingSocket>();
 
   constructor(credentials: Credentials, host: Host) {
@@ -45,7 +45,10 @@ export class PeerSockets {
     return link;
   }
 
-  /** Returns the socket for the mesh; null if the connection only continues a link, or was ended. */
+  /**
+   * Accepts a peer's connection, and returns the socket to give to the mesh. Returns null if the
+   * connection takes over an existing link after a certificate change, or was closed.
+   */
   accept(socket: PeerSocket, { headers, isSecure }: HttpRequest): PeerSocket | null {
     const moved = headers.get(LINK_HEADERS.moves);
     const id = headers.get(LINK_HEADERS.opens);

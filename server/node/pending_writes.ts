@@ -1,9 +1,12 @@
-// The work of the disk that a replica waits for. The monitor tells from it whether the disk hangs.
+// Tracks the disk writes that a replica is waiting for, so that the monitor can detect a hung disk.
 
 /** A batch of the log, a received chunk of a snapshot, or the installation of a snapshot. */
 export type WriteKind = "batch" | "chunk" | "install";
 
-/** At most one write of each kind. Each step of a write has a number of its own. */
+/**
+ * Tracks the pending disk writes, at most one of each kind. Each step of progress gets a new
+ * number, so an unchanged `oldest` means that a write is stuck.
+ */
 export class PendingWrites {
   readonly #steps: Record<WriteKind, number> = {
     batch: Infinity,

@@ -17,21 +17,28 @@ import type { NodeServiceOptions } from "./node_service.ts";
 
 type Result = MachineResult<unknown>;
 
-/** Dependencies of the service of a program's machine. */
 export interface ProgramServiceOptions extends NodeServiceOptions<Result> {
   readonly machine: AnyProgramMachine;
 }
 
-/** The pause between two looks of a command that waits for a version. */
+/**
+ * How often a command checks again while it waits for the cluster to switch to a newer machine
+ * version.
+ */
 const VERSION_POLL_MS = 10;
 
-/** After a dry run of a snapshot, the node waits this many times as long for the next. */
+/** After a dry run of a snapshot, the node waits this many times its duration before the next one. */
 const DRY_RUN_PAUSE_TIMES = 100;
 
-/** A larger state is checked by its snapshots alone, since a dry run holds up the node. */
+/**
+ * No dry runs of snapshots are made for a state larger than this, since a dry run blocks the node.
+ */
 const DRY_RUN_BYTES_MAX = 1_048_576;
 
-/** The reason of a failure may quote the program's data, and each report to a peer carries it. */
+/**
+ * The maximum length of the reported reason why a state cannot be saved. The reason may quote the
+ * program's data, and every status report to a peer carries it.
+ */
 const REASON_LENGTH_MAX = 500;
 
 /** Serves a {@linkcode ProgramMachine} through one replica. */
@@ -71,7 +78,10 @@ export class ProgramService extends MachineService<Result> {
     return { reason: saveFailure.slice(0, REASON_LENGTH_MAX), isLost: loss !== null };
   }
 
-  /** Proposes the JSON of a command. If a later version begins first, it proposes it again under that. */
+  /**
+   * Proposes a command, given as JSON, under the current machine version. If the cluster switches
+   * to a later version before the command is committed, proposes it again under that version.
+   */
   override async propose(json: Uint8Array, { timeoutMs }: TimeLimit): Promise<Result> {
     const { clock } = this.host;
     const endMs = clock.nowMs() + timeoutMs;
@@ -84,7 +94,10 @@ export class ProgramService extends MachineService<Result> {
     }
   }
 
-  /** Whether the cluster may have a later version than this node knows, or is about to begin one. */
+  /**
+   * Whether the cluster may already use a later machine version than this node has applied, or is
+   * about to switch to one.
+   */
   get #isVersionInDoubt(): boolean {
     const { version, versionMax, versions } = this.#machine;
     if (version === versionMax) return false;
@@ -92,7 +105,10 @@ export class ProgramService extends MachineService<Result> {
       this.#outdatedMembers().length === 0;
   }
 
-  /** Returns the members that are away, or have not reported that they agree to a later version. */
+  /**
+   * Returns the members that have not reported support for a later machine version, including those
+   * that have not reported at all.
+   */
   #outdatedMembers(): readonly string[] {
     const { machine: { version }, replica } = this.#options;
     return this.members().map(({ id }) => id).filter((id) => {
@@ -105,7 +121,8 @@ export class ProgramService extends MachineService<Result> {
   async #awaitVersion(endMs: number): Promise<void> {
     const { clock } = this.host;
     const { electionTimeoutMsMin } = this.#options.config.timing;
-    // The leader may be cut off from a member that this node hears. The present version serves meanwhile.
+    // Wait only briefly for the switch, since the leader may be cut off from a member that this
+    // node can reach. The current version is used meanwhile.
     const patienceEndMs = clock.nowMs() +
       Math.min(electionTimeoutMsMin, (endMs - clock.nowMs()) / 2);
     while (this.#isVersionInDoubt) {
@@ -166,7 +183,10 @@ export class ProgramService extends MachineService<Result> {
     this.#reportUnsaved(`${loss}: Stop all members, correct the program, and start them again`);
   }
 
-  /** Reports a state that a snapshot cannot keep, long before one is due. */
+  /**
+   * Makes a dry run of a snapshot if one is due, so that a state that cannot be saved is reported
+   * long before a real snapshot is needed.
+   */
   #maybeTrySnapshot(): void {
     if (this.#machine.revision === this.#dryRun.revision) return;
     const { clock } = this.host;

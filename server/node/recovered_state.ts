@@ -29,9 +29,10 @@ function isConfiguration(entry: StoredEntry): entry is Entry {
 }
 
 /**
- * Refuses damaged data if the node is the only member: it would wait for ever for a repair.
+ * Throws if the node has corrupt data and is the only member, since it would wait for a repair
+ * forever.
  *
- * @param members Those of the settings; they count if neither log nor snapshot names any.
+ * @param members The members in the settings, which are used if neither log nor snapshot names any.
  * @param hasJoined Whether the node has joined a cluster, whose members its settings do not list.
  * @throws {CorruptLogError} if entries or the state are lost and there is no other member
  */
@@ -50,14 +51,15 @@ export function checkRepairable(
   const what = corrupt === undefined
     ? "No intact snapshot covers the entries before its log"
     : `Entry ${corrupt.index} of its log is damaged`;
-  // The damage may have taken the entries that added other members.
+  // The corruption may have destroyed the entries that added other members.
   const remedy = "restore a backup, or replace this member if others have joined it";
   const reason = `${what}, and there is no other member to repair it from: ${remedy}`;
   throw new CorruptLogError({ file: directory, offsetBytes: null, reason });
 }
 
 /**
- * Refuses a log that the state machine cannot apply. A snapshot has refused another machine by itself.
+ * Throws if the state machine cannot apply the recovered log. If there is a snapshot, restoring it
+ * has already shown that the data is of the right kind of machine.
  *
  * @throws {DirectoryUnusableError} if the log is of another kind of machine
  * @throws the error of `checkLog`

@@ -4,10 +4,16 @@ import { restMsAfter } from "@raftkv/storage/internal";
 import { sleep } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 
-/** Shorter slices share one rest, since waking from it costs a good part of such a slice. */
+/**
+ * A snapshot sleeps only after this much accumulated work, since waking up costs a good part of a
+ * shorter slice.
+ */
 const WORK_MS_MIN = 1.5;
 
-/** Returns the pause of one store. A snapshot that may not rest does not queue behind scans either. */
+/**
+ * Returns the function that pauses between two slices of a snapshot, for one store. A snapshot that
+ * is in a hurry (`workedMs` is 0) gets the `prompt` priority, so it does not queue behind scans.
+ */
 export function createSnapshotPause(
   { clock, scheduler }: Host,
 ): (workedMs: number) => Promise<void> {

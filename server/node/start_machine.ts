@@ -26,7 +26,7 @@ export interface MachineLimit {
 
 /** A node that replicates a state machine. */
 export interface MachineNode<Result> {
-  /** The node itself. */
+  /** The running node, for its id, URL and HTTP API, and to close it. */
   readonly node: RunningNode;
 
   /**
@@ -38,30 +38,31 @@ export interface MachineNode<Result> {
   propose(payload: Uint8Array, limit: MachineLimit): Promise<Result>;
 
   /**
-   * Resolves when the machine shows every command that had a result before the call.
+   * Resolves when the local state machine reflects every command that completed before this call,
+   * so that reading it is linearizable.
    *
    * @throws {ApiError} if that takes longer than the limit
    */
   readable(limit: MachineLimit): Promise<void>;
 
   /**
-   * Checks that the machine shows a state of the cluster that may be old, but is no older than before
-   * the node's start.
+   * Checks that the local state machine may be read as a stale state: it may be old, but is no
+   * older than it was before the node restarted.
    *
-   * @throws {ApiError} if the node has not caught up since its start, or lost its state to damage
+   * @throws {ApiError} if the node has not caught up since its start, or lost its state to corruption
    */
   requireState(): void;
 
   /**
    * Resolves when {@linkcode MachineNode.requireState} no longer throws.
    *
-   * @throws {ApiError} if that takes too long, or the node lost its state to damage
+   * @throws {ApiError} if that takes too long, or the node lost its state to corruption
    */
   awaitState(limit: MachineLimit): Promise<void>;
 }
 
 /**
- * Starts a node with a machine that no command was applied to yet.
+ * Starts a node that replicates a custom state machine, which must still be in its initial state.
  *
  * @throws as {@linkcode startNode}
  */
@@ -74,7 +75,7 @@ export async function startMachine<Result>(
 }
 
 /**
- * Starts such a node on any host.
+ * Like `startMachine`, but with a given host, such as that of a simulator.
  *
  * @throws as {@linkcode startNode}
  * @throws {MachineVersionError} if the data has a version of the machine that the program does not declare

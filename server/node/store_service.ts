@@ -23,7 +23,6 @@ import { majorityDateMs } from "../auth/majority_date.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import { type Pin, Semaphore, viewPin, WriteQueue } from "../flow/mod.ts";
 
-/** Dependencies of the service of a store. */
 export interface ReplicatedStoreOptions extends NodeServiceOptions<CommandResult> {
   /** The state machine that the replica applies entries to. */
   readonly machine: KvStateMachine;
@@ -116,7 +115,10 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
     this.#proposer.propose(command, options, callbacks);
   }
 
-  /** Lets the node's own program keep the order of its writes. */
+  /**
+   * Tells the embedding program when the replica has taken a write, so that it can keep its writes
+   * in order.
+   */
   get whenProposed(): WhenProposed {
     return this.#proposer.listeners.add;
   }
@@ -129,7 +131,10 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
     this.#reads.readThen(consistency, options, callbacks);
   }
 
-  /** Returns the time of a lease; null if it is unknown, or the node's state may be old. */
+  /**
+   * Returns the TTL and the remaining time of a lease; null if the lease is unknown, or the node's
+   * state may be old.
+   */
   #termOf(lease: number): LeaseTerm | null {
     const { machine, monitor } = this.#options;
     const term = this.hasState && this.servingLeaderId !== null ? machine.leaseTerm(lease) : null;
@@ -138,5 +143,5 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
   }
 }
 
-/** The number of large revisions whose messages a node builds for its watches at a time. */
+/** How many large revisions a node turns into watch messages at a time. */
 const LARGE_BUILDS_MAX = 2;

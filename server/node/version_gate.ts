@@ -1,4 +1,4 @@
-// Keeps entries of a new version from the releases that would misread them.
+// Keeps log entries of a new cluster version away from older releases, which would misread them.
 
 import type { Storage } from "@raftkv/core";
 import {
@@ -11,15 +11,16 @@ import type { Entry } from "@raftkv/core/raft";
 import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
 import { ProgramMachine } from "../machine/program_machine.ts";
 
-/** The parts of a node that have a version. */
+/** The storage and the state machine whose versions the gate follows. */
 export interface VersionGateOptions {
   readonly store: Pick<Storage, "stateVersion" | "raiseStateVersion">;
   readonly machine: StateMachine<unknown>;
 }
 
 /**
- * Follows the version of the log, which is ahead of the applied state's. An older release skips a
- * command that it does not know, so it must get `set_version` neither from a file nor from a link.
+ * Tracks the highest cluster version in the log, which may be ahead of the applied state. When it
+ * rises, the gate marks the log files and closes links to older peers. An older release skips
+ * commands that it does not know, so it must never get `set_version` from a file or a link.
  */
 export class VersionGate {
   readonly #store: VersionGateOptions["store"];
@@ -47,7 +48,7 @@ export class VersionGate {
     return this.#version >= STATE_VERSIONS.deadlines ? oldestPeerProtocolFor(this.#version) : 0;
   }
 
-  /** Reads the output of a cycle before any of it is sent or written. */
+  /** Looks for a higher version in the output of a cycle, before any of it is sent or written. */
   onReady({ persist, sendNow }: Pick<ReplicaReady<unknown>, "persist" | "sendNow">): void {
     if (this.#versionSetBy === null || this.#version >= STATE_VERSIONS.latest) return;
     // A snapshot brings its version without an entry.

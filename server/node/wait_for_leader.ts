@@ -1,9 +1,8 @@
-// Lets a former leader wait until the other members know the new one.
+// Lets a leader that has handed over its leadership wait until the other members know the new one.
 
 import { sleep } from "../host/clock.ts";
 import type { Clock } from "../host/host.ts";
 
-/** Dependencies of the wait. */
 export interface LeaderWait {
   /** Asks the members whether any still follows this node. */
   readonly isStillFollowed: (timeoutMs: number) => Promise<boolean>;
@@ -11,9 +10,10 @@ export interface LeaderWait {
 }
 
 /**
- * Resolves when no member that answers follows this node, and at the latest at `untilMs`. One request is
- * usually enough, since the new leader sends heartbeats before it answers. A member that it cannot reach
- * is asked again after `pauseMs`.
+ * Resolves when no responding member still follows this node, or at `untilMs` at the latest. One
+ * request is usually enough, since the new leader sends heartbeats before it responds. While a
+ * member that the new leader cannot reach still follows this node, the request is repeated after
+ * `pauseMs`.
  */
 export async function waitForNewLeader(
   { isStillFollowed, clock }: LeaderWait,

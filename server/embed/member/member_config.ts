@@ -5,13 +5,19 @@ import { ConfigError, type NodeConfig } from "@raftkv/server";
 import { isUnspecified, urlOfAddress } from "@raftkv/server/config/internal";
 import { configOf, type Settings } from "../read_options.ts";
 
-/** The settings that have no default, since those of `raftkv serve` and `RaftKV.open` differ. */
+/**
+ * The settings that a member must be given, with the error text for each. They have no default,
+ * because the defaults of `raftkv serve` and `RaftKV.open` differ.
+ */
 const REQUIRED = {
   data: 'A member needs a data directory, such as "./data"',
   listen: 'A member needs an address to listen on, such as "127.0.0.1:8091"',
 };
 
-/** The credentials that a member always has. Each may also come from a file. */
+/**
+ * The settings that get a random value unless they are given directly or as a file, with their
+ * names in messages.
+ */
 const CREDENTIALS = { "secret": "secret", "root-token": "root token" };
 
 /**
@@ -48,8 +54,9 @@ export function memberConfigOf(
 }
 
 /**
- * Refuses a sole member that was told to join. A node with data ignores `join`, so a copy of the app that
- * once ran alone would serve a second store.
+ * Called for a node that is the only member of its cluster: throws if it was told to join. A node
+ * with data ignores `join`, so a copy of the app that once ran alone would silently serve a second
+ * store.
  *
  * @throws {ConfigError} if the configuration has `join`
  */

@@ -11,8 +11,8 @@ import {
 import { type MemberOptions, optionsForThread } from "./options.ts";
 
 /**
- * Nothing calls this function. `deno cache` and `deno compile` follow an `import()`, but not the URL
- * of a Worker.
+ * Never called. It makes `deno cache` and `deno compile` include the worker's module, because they
+ * follow an `import()` but not the URL of a Worker.
  */
 export const includeWorkerModule = (): Promise<unknown> => import("./worker.ts");
 

@@ -1,4 +1,4 @@
-// The messages between the app's thread and the member's thread. Both load this file.
+// The messages between the app's thread and the member's thread. Both threads load this file.
 
 import type { NodeEvent } from "@raftkv/server";
 import type { OpenOptions } from "../options.ts";
@@ -7,10 +7,13 @@ import type { OpenOptions } from "../options.ts";
 export interface StartRequest {
   readonly kind: "start";
   readonly options: OpenOptions;
-  /** The values of the variables; null if the app reads none. */
+  /** The values of the `RAFTKV_*` environment variables; null if the app has not passed `env`. */
   readonly variables: Readonly<Record<string, string | undefined>> | null;
   readonly hasClientCertificate: boolean;
-  /** Whether the app takes the events. Otherwise it gets the lines of the log. */
+  /**
+   * Whether the app has an `onEvent` callback. If not, the member sends it log lines to print
+   * instead.
+   */
   readonly takesEvents: boolean;
 }
 
@@ -20,13 +23,13 @@ export type Request =
   | { readonly kind: "check_ready"; readonly id: number }
   | { readonly kind: "close" };
 
-/** A node that serves, and the way in which the app connects to it. */
+/** The message that the member has started, with what the app needs to connect to it. */
 export interface Started {
   readonly kind: "started";
   readonly nodeId: string;
-  /** The URL under which the other members reach it. */
+  /** The URL under which the other members reach this member. */
   readonly url: string;
-  /** The URL that the app dials. */
+  /** The URL to which the app's client connects. */
   readonly endpoint: string;
   /** The CA certificates in PEM, if the node has any. */
   readonly ca: string | undefined;
@@ -36,10 +39,13 @@ export interface Started {
 
 /** A message to the app's thread. */
 export type Report =
-  /** The thread is waiting for `start`, with the values of these variables. */
+  /**
+   * The worker has loaded, and waits for a `start` request with the values of these environment
+   * variables.
+   */
   | { readonly kind: "loaded"; readonly variables: readonly string[] }
   | Started
-  /** An event. If it has an `error`, that is packed. */
+  /** An event of the node. Its `error` field, if any, is a `PackedError`. */
   | { readonly kind: "event"; readonly event: NodeEvent }
   | { readonly kind: "log"; readonly line: string }
   | { readonly kind: "ready"; readonly id: number; readonly isReady: boolean }
@@ -69,7 +75,10 @@ export function packError(thrown: unknown, causesMax = 4): PackedError {
   return { ...Object.fromEntries(fields), name, message, stack, ...causes };
 }
 
-/** Returns an error with the same fields. The app's thread has not loaded the classes of the server. */
+/**
+ * Rebuilds an error that `packError` has sent from the member's thread. It has the same fields, but
+ * not its original class, since the app's thread has not loaded the server.
+ */
 export function unpackError({ message, stack, cause, ...fields }: PackedError): Error {
   const type = fields.name === "TypeError" ? TypeError : Error;
   const error = new type(message, cause && { cause: unpackError(cause) });

@@ -5,9 +5,9 @@ import type { NodeEvent } from "@raftkv/server";
 import type { OpenOptions } from "../options.ts";
 
 /**
- * Options of {@linkcode startMember}: those of `RaftKV.open`, with the differences below. A member
- * without a secret or a root token uses a random one, which keeps all other programs out. To share a
- * cluster with others, it needs both.
+ * Options of {@linkcode startMember}: the options of `RaftKV.open`, with the differences below. A
+ * member without a secret or a root token uses a random one, which keeps all other programs out. To
+ * share a cluster with others, it needs both.
  */
 export interface MemberOptions extends OpenOptions<TokenSource> {
   /** The data directory. It is required, unless `env` has `RAFTKV_DATA`. */
@@ -20,7 +20,10 @@ export interface MemberOptions extends OpenOptions<TokenSource> {
    * option of the same setting.
    */
   readonly env?: { get(name: string): string | undefined };
-  /** The path of a file with the root token, in place of `rootToken`. Member and app follow its changes. */
+  /**
+   * The path of a file with the root token, in place of `rootToken`. Member and app pick up changes
+   * of the file.
+   */
   readonly rootTokenFile?: string;
   /**
    * The app's certificates in PEM, as `tls` of `connect` takes them. With `tlsMode: "mutual"`, the app

@@ -14,11 +14,11 @@ import type { MemberOptions } from "./options.ts";
 
 /** A member of a cluster that runs on its own thread of this process. */
 export interface RunningMember extends AsyncDisposable {
-  /** The store. Its requests go to this member, which forwards them to the leader. */
+  /** A client of the store. Its requests go to this member, which forwards them to the leader. */
   readonly kv: ConnectedClient;
   /** The member's id in the cluster. */
   readonly nodeId: string;
-  /** The URL under which the other members and other programs reach it. */
+  /** The URL under which the other members and other programs reach this member. */
   readonly url: string;
   /**
    * Resolves when the member has been closed. Rejects with the reason if it has ended by itself, or
@@ -33,8 +33,8 @@ export interface RunningMember extends AsyncDisposable {
    */
   openKv(database?: string): Promise<DenoKv>;
   /**
-   * Returns whether the member's `/readyz` responds with 200: it reaches a majority and has caught up,
-   * and it votes if it has replaced a voter. The answer can take about two seconds.
+   * Returns whether the member's `/readyz` responds with 200: it reaches a majority and has caught
+   * up, and it votes if it has replaced a voter. The check can take about two seconds.
    */
   isReady(): Promise<boolean>;
   /**
@@ -45,8 +45,8 @@ export interface RunningMember extends AsyncDisposable {
 }
 
 /**
- * Starts a member in a Worker, and resolves when it accepts requests. These wait until the cluster has
- * a leader. A new member with `join` first waits until the cluster has added it.
+ * Starts a member in a Worker, and resolves when it accepts requests. Requests wait until the
+ * cluster has a leader. A new member with `join` first waits until the cluster has added it.
  *
  * It rejects with the errors of `RaftKV.open`. They come from another thread, so compare their `name`,
  * such as `"ConfigError"`, and do not use `instanceof`. It also rejects if the member is the only one of
@@ -84,7 +84,10 @@ function connectionOf({ endpoint, ca, rootToken }: Started, options: MemberOptio
   };
 }
 
-/** The client's default. The app's own `timeoutMs` may be too short for a process that is starting. */
+/**
+ * The timeout of the app's first request to its member, equal to the client's default. The app's
+ * own `timeoutMs` may be too short for a process that is still starting.
+ */
 const CHECK_TIMEOUT_MS = 10_000;
 
 /**
@@ -125,7 +128,8 @@ class Member implements RunningMember {
     this.#thread = thread;
     this.#connection = connection;
     this.#clients.add(this.kv);
-    // Otherwise each call would retry until its timeout, at a port that another program may take.
+    // Close the clients if the member fails. Otherwise each call would retry until its timeout, at
+    // a port that another program may take.
     this.finished.catch(() => this.close());
   }
 

@@ -11,7 +11,7 @@ import type { Wording } from "../wording.ts";
 import { checkSoleMember, endpointOf, memberConfigOf } from "./member_config.ts";
 import { packError, type Report, type Request, type StartRequest } from "./messages.ts";
 
-// The compiler of a user's project has the types of a window, not those of a Worker.
+// A user's project is compiled with the types of a window, not of a Worker, hence the cast.
 const scope = self as unknown as {
   onmessage(event: { readonly data: Request }): void;
   postMessage(report: Report): void;
@@ -73,7 +73,10 @@ function eventSender(wording: Wording): (event: NodeEvent) => void {
   };
 }
 
-/** The app's thread prints the lines. A full pipe would block the thread that writes to it. */
+/**
+ * Returns an event handler that sends log lines to the app's thread, which prints them. Printing
+ * here could block the member's thread on a full pipe.
+ */
 function logSender(wording: Wording, { id, logLevel }: NodeConfig): (event: NodeEvent) => void {
   const log = new EventLog({
     level: logLevel ?? "info",
