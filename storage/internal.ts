@@ -5,7 +5,7 @@
  * @module
  */
 
-export { restMsAfter } from "./snapshot/snapshot_throttle.ts";
+export { sleepMsAfterWork } from "./snapshot/snapshot_throttle.ts";
 export { denoVfs, isOutOfSpace } from "./vfs/deno_vfs.ts";
 export { ETCD_DIGEST_BYTES, withEtcdTrailer } from "./tools/etcd_trailer.ts";
 export { SAVING_SNAPSHOT_NAME, snapshotName } from "./snapshot/snapshot_header.ts";

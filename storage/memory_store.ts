@@ -22,7 +22,7 @@ import {
   TERM_ZERO,
 } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
-import { LOADED_BYTES } from "./snapshot/load_snapshot.ts";
+import { LOAD_SLICE_BYTES } from "./snapshot/load_snapshot.ts";
 import { isSameSnapshot } from "./snapshot/snapshot_receiver.ts";
 import { yieldToEventLoop } from "./snapshot/snapshot_throttle.ts";
 import { validateBatch } from "./validate_batch.ts";
@@ -141,7 +141,7 @@ export class MemoryStore implements Storage {
     await this.#crashPoint();
     const state = concatBytes(chunks);
     const meta = { ...point, sizeBytes: state.length, digest: hash.digest("hex") };
-    this.#keep({ meta, state });
+    this.#storeSnapshot({ meta, state });
     return meta;
   }
 
@@ -188,7 +188,7 @@ export class MemoryStore implements Storage {
     }
     const newest = this.#disk.snapshots[0]?.meta.last.index ?? 0;
     if (newest >= meta.last.index) return true;
-    this.#keep({ meta, state });
+    this.#storeSnapshot({ meta, state });
     const { base, entries } = recoveredFrom(this.#disk);
     this.#disk.base = base;
     this.#disk.entries = [...entries];
@@ -202,13 +202,13 @@ export class MemoryStore implements Storage {
   }
 
   async #inSlices(state: Uint8Array, take: (slice: Uint8Array) => void): Promise<void> {
-    for (let at = 0; at < state.length; at += LOADED_BYTES) {
-      take(state.subarray(at, at + LOADED_BYTES));
+    for (let at = 0; at < state.length; at += LOAD_SLICE_BYTES) {
+      take(state.subarray(at, at + LOAD_SLICE_BYTES));
       await this.#crashPoint(this.#pause);
     }
   }
 
-  #keep(snapshot: MemorySnapshot): void {
+  #storeSnapshot(snapshot: MemorySnapshot): void {
     const { index } = snapshot.meta.last;
     const others = this.#disk.snapshots.filter(({ meta }) => meta.last.index !== index);
     const all = [...others, snapshot].sort((a, b) => b.meta.last.index - a.meta.last.index);

@@ -46,7 +46,7 @@ import { LostLogError, UnsupportedFormatError } from "./errors.ts";
 import { HEADER_BYTES_MAX } from "./wal/file_header.ts";
 import { FileStore } from "./file_store.ts";
 import { readAppliedRecord, removeAppliedRecord } from "./directory/applied_record.ts";
-import { INCARNATION_NAME, LOG_IS_GONE } from "./directory/incarnation.ts";
+import { INCARNATION_NAME, MISSING_LOG_REASON } from "./directory/incarnation.ts";
 import { checkIdentity, type NodeIdentity } from "./identity.ts";
 import {
   initializeLog,
@@ -147,7 +147,7 @@ export async function readIdentity(
   if (first === undefined) {
     if (!names.includes(INCARNATION_NAME)) return null;
     // Peers would accept the node under its old incarnation, although it has lost its votes.
-    throw new LostLogError({ file: path, offsetBytes: null, reason: LOG_IS_GONE });
+    throw new LostLogError({ file: path, offsetBytes: null, reason: MISSING_LOG_REASON });
   }
   const { name } = first;
   const file = await directory.open(name, "read");
@@ -174,7 +174,7 @@ export async function openLocked(
   const { pause = pauseFor, reserveBytes: sizeBytes = 0 } = options;
   const { nowMs = () => performance.now(), randomBytes = systemRandomBytes } = options;
   const identity: NodeIdentity = { clusterId, nodeId };
-  const start = await withReservedSpace(
+  const start = await releasingReserveIfFull(
     directory,
     () => recoverDirectory(directory, { ...options, identity, segmentBytesMax }),
   );
@@ -203,26 +203,28 @@ export async function openLocked(
 }
 
 /** Runs `work`. If the disk is full, deletes the reserve file and runs `work` again. */
-async function withReservedSpace<T>(directory: Directory, work: () => Promise<T>): Promise<T> {
+async function releasingReserveIfFull<T>(directory: Directory, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
     if (!(error instanceof NoSpaceError)) throw error;
-    if (await ReservedSpace.releaseIn(directory)) return await withReservedSpace(directory, work);
+    if (await ReservedSpace.releaseIn(directory)) {
+      return await releasingReserveIfFull(directory, work);
+    }
     throw new StorageFullError(
       `Cannot open data directory "${directory.path}": No space left on the disk`,
     );
   }
 }
 
-interface Recovering extends StoreOptions {
+interface RecoveryOptions extends StoreOptions {
   readonly identity: NodeIdentity;
   readonly segmentBytesMax: number;
 }
 
 async function recoverDirectory(
   directory: Directory,
-  options: Recovering,
+  options: RecoveryOptions,
 ): Promise<OpenedDirectory & { readonly lastApplied: LogPosition | null }> {
   const { identity, segmentBytesMax } = options;
   const names = await directory.list();
@@ -244,7 +246,7 @@ async function recoverDirectory(
  */
 async function planAndRestore(
   directory: Directory,
-  options: Recovering & { readonly names: readonly string[] },
+  options: RecoveryOptions & { readonly names: readonly string[] },
 ): Promise<RecoveryPlan | null> {
   const { names, identity, restorer, onUnloadable, onProgress = () => {} } = options;
   const meter = await ProgressMeter.over(directory, { names, onProgress });

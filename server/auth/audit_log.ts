@@ -129,7 +129,7 @@ export class AuditLog {
     this.#writing = opened.then(() => {}, () => {});
     for (const { file, sizeBytes } of await opened) {
       for (let left = sizeBytes; left > 0;) {
-        const bytes = new Uint8Array(Math.min(left, PIECE_BYTES));
+        const bytes = new Uint8Array(Math.min(left, CHUNK_BYTES));
         const count = await file.read(bytes);
         if (count === null) break;
         left -= count;
@@ -147,21 +147,21 @@ export class AuditLog {
     const pending = this.#pending;
     this.#pending = [];
     this.#pendingBytes = 0;
-    const pieces: Uint8Array[] = [];
+    const chunks: Uint8Array[] = [];
     let text = this.#isTorn ? "\n" : "";
     for (const { author, index, actions } of pending) {
       const head = JSON.stringify(authorJson(author)).slice(0, -1);
       for (const action of actions) {
         text += `${head},${JSON.stringify(action).slice(1, -1)},"index":${index}}\n`;
-        if (text.length < PIECE_BYTES) continue;
-        pieces.push(Buffer.from(text));
+        if (text.length < CHUNK_BYTES) continue;
+        chunks.push(Buffer.from(text));
         text = "";
         if (scheduler.isSpent && this.#pendingBytes < BACKLOG_BYTES) {
           await scheduler.pause("prompt");
         }
       }
     }
-    return Buffer.concat([...pieces, Buffer.from(text)]);
+    return Buffer.concat([...chunks, Buffer.from(text)]);
   }
 
   async #write(): Promise<void> {
@@ -209,7 +209,7 @@ export class AuditLog {
   }
 
   #tailOf(path: string): string {
-    const bytes = this.#options.host.disk.readTail(path, PIECE_BYTES);
+    const bytes = this.#options.host.disk.readTail(path, CHUNK_BYTES);
     return bytes === null ? "" : new TextDecoder().decode(bytes);
   }
 
@@ -234,7 +234,7 @@ function detailOf(change: AuthChange): object {
 
 const FILE_BYTES_MAX = 33_554_432;
 const BACKLOG_BYTES = FILE_BYTES_MAX / 8;
-const PIECE_BYTES = 65_536;
+const CHUNK_BYTES = 65_536;
 /**
  * The audit log is synced after this many bytes. Otherwise the rename at a rotation would flush the
  * whole file, and syncs of the Raft log would wait for that.

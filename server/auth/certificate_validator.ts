@@ -45,7 +45,7 @@ export class CertificateValidator implements Disposable {
   readonly certificates: Certificates;
   readonly chain: CertificateChain;
   readonly #options: ValidatorOptions;
-  #ofHandshake: CertificateStatus = { kind: "pending" };
+  #handshakeStatus: CertificateStatus = { kind: "pending" };
   #running: AbortController | null = null;
   #isDisposed = false;
 
@@ -65,8 +65,10 @@ export class CertificateValidator implements Disposable {
     const reason = this.chain.faultFor(use, clock.dateMs());
     if (reason !== null) return { kind: "failed", reason };
     if (handshake === null) return { kind: "passed" };
-    if (this.#ofHandshake.kind !== "passed" && this.#running === null) void this.#run(handshake);
-    return this.#ofHandshake;
+    if (this.#handshakeStatus.kind !== "passed" && this.#running === null) {
+      void this.#run(handshake);
+    }
+    return this.#handshakeStatus;
   }
 
   [Symbol.dispose](): void {
@@ -83,8 +85,8 @@ export class CertificateValidator implements Disposable {
       .then((): CertificateStatus => ({ kind: "passed" }), failureOf);
     timer.cancel();
     this.#running = null;
-    if (this.#isDisposed || result.kind === this.#ofHandshake.kind) return;
-    this.#ofHandshake = result;
+    if (this.#isDisposed || result.kind === this.#handshakeStatus.kind) return;
+    this.#handshakeStatus = result;
     onChange();
   }
 }

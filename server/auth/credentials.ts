@@ -70,13 +70,13 @@ export class Credentials implements Disposable {
    * The newest certificates that were read but are not in use, because their check is pending or
    * failed.
    */
-  #renewal: CertificateValidator | null = null;
+  #candidate: CertificateValidator | null = null;
   /**
    * The problems of the credentials in use that were already reported, so that none is reported
    * twice.
    */
   #faults: readonly string[] = [];
-  #vouched: ReadonlyMap<string, string> | null = null;
+  #builtInByHash: ReadonlyMap<string, string> | null = null;
 
   /** @throws {ConfigError} if a file cannot be used */
   constructor(config: SecurityConfig, options: CredentialsOptions) {
@@ -127,9 +127,9 @@ export class Credentials implements Disposable {
    * Maps the hash of each token that the node knows from its own settings (root token, member
    * tokens) to the built-in credential that it stands for.
    */
-  get vouched(): ReadonlyMap<string, string> {
+  get builtInByHash(): ReadonlyMap<string, string> {
     const { secret: secrets, "root token": root } = this.#content;
-    return this.#vouched ??= new Map([
+    return this.#builtInByHash ??= new Map([
       ...secrets.map((secret) => [hashOf(memberTokenOf(secret)), VOUCHED.member] as const),
       ...secrets.length > 0 ? [] : [[hashOf(memberTokenOf()), VOUCHED.visitor] as const],
       ...root === null ? [] : [[hashOf(root), VOUCHED.root] as const],
@@ -178,39 +178,41 @@ export class Credentials implements Disposable {
   [Symbol.dispose](): void {
     this.#timer?.cancel();
     this.#inUse?.[Symbol.dispose]();
-    this.#renewal?.[Symbol.dispose]();
+    this.#candidate?.[Symbol.dispose]();
   }
 
   #reloadSecret<Part extends keyof Secrets>(what: Part): void {
     const content = this.#readers[what]();
     if (isSame(content, this.#content[what])) return;
     this.#content[what] = content;
-    this.#vouched = null;
+    this.#builtInByHash = null;
     this.#onEvent({ kind: "reloaded", what });
   }
 
   #reloadCertificates(): void {
     const certificates = this.#readers.certificates();
     if (certificates === null || isSame(certificates, this.certificates)) return;
-    if (this.#renewal === null || !isSame(certificates, this.#renewal.certificates)) {
-      this.#renewal?.[Symbol.dispose]();
-      this.#renewal = new CertificateValidator(certificates, this.#validatorOptions);
+    if (this.#candidate === null || !isSame(certificates, this.#candidate.certificates)) {
+      this.#candidate?.[Symbol.dispose]();
+      this.#candidate = new CertificateValidator(certificates, this.#validatorOptions);
     }
-    const renewal = this.#renewal;
+    const renewal = this.#candidate;
     const result = renewal.check();
     // When the trial handshake ends, it triggers another reload.
     if (result.kind === "pending") return;
     // Keep the old certificates only if they still work. If both sets fail, switch to the new one.
-    if (result.kind === "failed" && this.#fault() === null) throw new Error(result.reason);
+    if (result.kind === "failed" && this.#certificateProblem() === null) {
+      throw new Error(result.reason);
+    }
     this.#inUse?.[Symbol.dispose]();
     this.#inUse = renewal;
-    this.#renewal = null;
+    this.#candidate = null;
     for (const onChange of this.#watchers) onChange(renewal.certificates);
     this.#onEvent({ kind: "reloaded", what: "certificates" });
   }
 
   /** Returns the reason why the certificates in use do not work, or null. */
-  #fault(): string | null {
+  #certificateProblem(): string | null {
     const result = this.#inUse?.check();
     return result?.kind === "failed" ? result.reason : null;
   }
@@ -220,7 +222,7 @@ export class Credentials implements Disposable {
    * node can pick up corrected files.
    */
   #reportFaults(): void {
-    const fault = this.#fault();
+    const fault = this.#certificateProblem();
     const faults = [
       ...fault === null ? [] : [`Others will refuse the certificate of this node: ${fault}`],
       // Earlier releases treat the white space as part of the secret, so a node that trimmed it

@@ -19,14 +19,14 @@ import type { Credentials } from "./credentials.ts";
 import { hashOf, TOKEN_PREFIX } from "./tokens.ts";
 
 /** The tokens that a node knows from its own settings. */
-export type GuardCredentials = Pick<Credentials, "vouched" | "hasRootToken">;
+export type GuardCredentials = Pick<Credentials, "builtInByHash" | "hasRootToken">;
 
 /**
  * The credential given to every token that is a short number. Such a token is probably the fencing
  * token that a program under `raftkv lock` finds in RAFTKV_TOKEN. It matches no access token, since
  * those have at least 16 characters.
  */
-const FENCING_TOKEN = hashOf("0");
+const FENCING_TOKEN_CREDENTIAL = hashOf("0");
 
 /** Authenticates the callers of one node, and checks their permissions. */
 export class Guard {
@@ -94,10 +94,11 @@ export class Guard {
     let hash = this.#hashes.get(token);
     if (hash === undefined) {
       if (this.#hashes.size === HASHES_MAX) this.#hashes.clear();
-      hash = /^\d{1,15}$/.test(token) ? FENCING_TOKEN : hashOf(token);
+      hash = /^\d{1,15}$/.test(token) ? FENCING_TOKEN_CREDENTIAL : hashOf(token);
       this.#hashes.set(token, hash);
     }
-    return this.#credentials.vouched.has(hash) || this.isEnforced || token.startsWith(TOKEN_PREFIX)
+    return this.#credentials.builtInByHash.has(hash) || this.isEnforced ||
+        token.startsWith(TOKEN_PREFIX)
       ? hash
       : "";
   }
@@ -108,7 +109,7 @@ export class Guard {
    * change.
    */
   vouchFor(caller: Caller): Caller {
-    const credential = this.#credentials.vouched.get(caller.credential);
+    const credential = this.#credentials.builtInByHash.get(caller.credential);
     return credential === undefined ? caller : { ...caller, credential };
   }
 
@@ -146,13 +147,13 @@ export class Guard {
     if (lacking.kind !== "token") {
       return new ApiError("permission_denied", `The token ${describe(lacking)}.`);
     }
-    return new ApiError("unauthenticated", whyUnknown(credential));
+    return new ApiError("unauthenticated", unauthenticatedMessage(credential));
   }
 }
 
-function whyUnknown(credential: string): string {
+function unauthenticatedMessage(credential: string): string {
   if (credential === "") return "The request needs a bearer token.";
-  if (credential === FENCING_TOKEN) {
+  if (credential === FENCING_TOKEN_CREDENTIAL) {
     return "The token looks like a fencing token. Under raftkv lock and raftkv elect, the access " +
       "token is in RAFTKV_ACCESS_TOKEN.";
   }

@@ -9,7 +9,7 @@ import { Guard } from "./guard.ts";
 import { hashOf, memberTokenOf } from "./tokens.ts";
 
 /** The hash of the member token that nodes without a secret send. Anybody can compute it. */
-const VISITOR = hashOf(memberTokenOf());
+const SECRETLESS_MEMBER_HASH = hashOf(memberTokenOf());
 
 /**
  * The guard of a node with a custom state machine. It gives all rights to the root token, and to
@@ -23,8 +23,8 @@ export class MachineGuard extends Guard {
     auth.isEnabled = true;
     super({ auth, leaseKeys: () => [] }, {
       hasRootToken: credentials.hasRootToken,
-      get vouched() {
-        return vouchedBy(credentials);
+      get builtInByHash() {
+        return builtInCredentialsOf(credentials);
       },
     }, { dateMs });
     this.#credentials = credentials;
@@ -32,7 +32,7 @@ export class MachineGuard extends Guard {
 
   /** Whether the caller has sent the publicly known member token of nodes that have no secret. */
   isVisitor({ credential }: Caller): boolean {
-    return credential === VISITOR;
+    return credential === SECRETLESS_MEMBER_HASH;
   }
 
   /** The `unauthenticated` error for a caller that has neither the root token nor the secret. */
@@ -52,11 +52,13 @@ export class MachineGuard extends Guard {
   }
 }
 
-function vouchedBy({ vouched, secrets, hasRootToken }: Credentials): ReadonlyMap<string, string> {
-  const all = new Map(vouched);
+function builtInCredentialsOf(
+  { builtInByHash, secrets, hasRootToken }: Credentials,
+): ReadonlyMap<string, string> {
+  const all = new Map(builtInByHash);
   for (const secret of secrets) all.set(hashOf(secret), VOUCHED.root);
   // Nodes without a secret listen only on loopback, where any process may connect as a peer anyway.
   // They need the rights of a member in order to join and heal.
-  if (secrets.length === 0 && !hasRootToken) all.set(VISITOR, VOUCHED.member);
+  if (secrets.length === 0 && !hasRootToken) all.set(SECRETLESS_MEMBER_HASH, VOUCHED.member);
   return all;
 }

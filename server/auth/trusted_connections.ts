@@ -29,7 +29,7 @@ export class TrustedConnections {
       if (ca === this.#ca) return;
       this.#ca = ca;
       this.#trust = new Trust(ca);
-      void this.#endRefused();
+      void this.#closeUntrusted();
     });
   }
 
@@ -57,7 +57,7 @@ export class TrustedConnections {
    * Closes the connections that the current CAs no longer accept. It pauses for other work in
    * between, since thousands of connections may each need a signature check.
    */
-  async #endRefused(): Promise<void> {
+  async #closeUntrusted(): Promise<void> {
     const { scheduler } = this.#host;
     for (const connection of [...this.#open]) {
       if (scheduler.isSpent) await scheduler.pause();

@@ -25,9 +25,9 @@ import type { StoreView } from "../service/services.ts";
 import {
   BackupGoneError,
   LOST_SUFFIX,
-  markedAmong,
-  piecesOf,
+  namesMarkedLost,
   prepareDraft,
+  readChunks,
   readHeader,
   scheduledAmong,
   type ScheduledBackup,
@@ -60,10 +60,10 @@ export interface BackupDirectoryOptions {
  * A verifier that accepts any state, for backups that the node cannot decode. Only the digest of
  * such a backup is checked.
  */
-export const TRUSTING: StateRestorer = { push() {}, finish() {} };
+export const ACCEPT_ALL_VERIFIER: StateRestorer = { push() {}, finish() {} };
 
 /** What a node has learned about one backup file. */
-interface Examined {
+interface BackupFileFacts {
   /** The log position and history in the backup's header; undefined if the header is corrupt. */
   readonly point: SnapshotPoint | undefined;
   /** The monotonic time at which the node first saw the file. */
@@ -71,7 +71,7 @@ interface Examined {
   /** Whether the node's store continues this backup or has lost its history; unset until compared. */
   relation?: Relation;
   /** The size of the file when it was last verified successfully. */
-  soundBytes?: number;
+  verifiedBytes?: number;
 }
 
 /**
@@ -84,12 +84,12 @@ export class BackupDirectory {
   /** The files that this process wrote while the store had no id. */
   readonly #written = new Set<string>();
   /** The files whose headers the node has read, by path. */
-  readonly #examined = new Map<string, Examined>();
+  readonly #examined = new Map<string, BackupFileFacts>();
   /**
    * The paths of the backups that have a `.lost` marker file, because the store was rolled back
    * since.
    */
-  #marked: ReadonlySet<string> = new Set();
+  #markedLost: ReadonlySet<string> = new Set();
   readonly #damaged = new Set<string>();
   /** The path of the backup that was most recently verified since the directory was last listed. */
   #verified: string | null = null;
@@ -147,7 +147,9 @@ export class BackupDirectory {
         withStoreStart(backup, this.#examined.get(backup.path)?.point)
       )
         .map((backup) => this.#withRelation(backup));
-      this.#marked = new Set(markedAmong(names).values().map((name) => join(directory, name)));
+      this.#markedLost = new Set(
+        namesMarkedLost(names).values().map((name) => join(directory, name)),
+      );
     } catch (error) {
       this.#listed = [];
       throw error;
@@ -189,14 +191,14 @@ export class BackupDirectory {
     const lost = new Set(
       this.#listed.filter((each) => each.isOfLostHistory).map(({ path }) => path),
     );
-    for (const path of lost.difference(this.#marked)) {
+    for (const path of lost.difference(this.#markedLost)) {
       using mark = await disk.openWriter(path + LOST_SUFFIX, "replace");
       await mark.sync();
       await disk.syncDirectory(directory);
       onProgress();
     }
-    for (const path of this.#marked.difference(lost)) await disk.remove(path + LOST_SUFFIX);
-    this.#marked = lost;
+    for (const path of this.#markedLost.difference(lost)) await disk.remove(path + LOST_SUFFIX);
+    this.#markedLost = lost;
   }
 
   /**
@@ -211,11 +213,11 @@ export class BackupDirectory {
       const sizeBytes = (await this.#options.host.disk.stat(backup.path))?.sizeBytes;
       if (sizeBytes === undefined) continue;
       // A file that cannot be read now must not prevent the next backup.
-      const isGood = sizeBytes === examined.soundBytes ||
-        await this.#isGood(backup).catch(() => false);
+      const isGood = sizeBytes === examined.verifiedBytes ||
+        await this.#isIntact(backup).catch(() => false);
       this.#options.signal.throwIfAborted();
       if (!isGood) continue;
-      examined.soundBytes = sizeBytes;
+      examined.verifiedBytes = sizeBytes;
       return;
     }
   }
@@ -239,7 +241,7 @@ export class BackupDirectory {
   ): Promise<string> {
     const { directory, machine, host: { disk, clock } } = this.#options;
     const path = scheduledPath(directory, header, { storeId });
-    if (this.#marked.has(path)) {
+    if (this.#markedLost.has(path)) {
       throw new Error(
         "Skipped: The backup would overwrite one from before the store was rolled back",
       );
@@ -253,12 +255,12 @@ export class BackupDirectory {
     });
     if (storeId === null) this.#written.add(path);
     this.#damaged.delete(path);
-    const soundBytes = await this.sizeBytesOf({ path });
+    const verifiedBytes = await this.sizeBytesOf({ path });
     this.#examined.set(path, {
       point: header.point,
       seenMs: clock.nowMs(),
       relation: "same",
-      soundBytes,
+      verifiedBytes,
     });
     await this.list();
     this.#verified = path;
@@ -275,9 +277,9 @@ export class BackupDirectory {
    * no such one. It is returned only for the purpose `space`, last in the list, and only while no
    * difference is known.
    */
-  async expendable(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
+  async deletable(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
     try {
-      return await this.#expendableAsListed(purpose);
+      return await this.#deletableAsListed(purpose);
     } catch (error) {
       // Another member has deleted backups since the listing, so the listing cannot be trusted.
       if (error instanceof BackupGoneError) return [];
@@ -285,7 +287,7 @@ export class BackupDirectory {
     }
   }
 
-  async #expendableAsListed(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
+  async #deletableAsListed(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
     const { contents, host, directory } = this.#options;
     const own = this.rotated;
     const latestFirst = own.toReversed();
@@ -299,16 +301,16 @@ export class BackupDirectory {
     // A killed process may not have synced the directory, so a power cut could still lose the
     // newest backup. Sync before older ones are deleted.
     await host.disk.syncDirectory(directory);
-    const latest = await this.#firstGood(latestFirst);
+    const latest = await this.#firstIntact(latestFirst);
     if (latest === undefined) return [];
-    const agreed = await this.#firstGood(agreedFirst);
+    const agreed = await this.#firstIntact(agreedFirst);
     const rank = (backup: ScheduledBackup) =>
       this.isDamaged(backup) ? 0 : backup === agreed ? 2 : 1;
     return own.filter((backup) => backup !== latest && !(keepsAgreed && backup === agreed))
       .sort((a, b) => rank(a) - rank(b));
   }
 
-  /** Deletes a backup that {@linkcode BackupDirectory.expendable} has returned. */
+  /** Deletes a backup that {@linkcode BackupDirectory.deletable} has returned. */
   async remove({ path }: ScheduledBackup): Promise<void> {
     await this.#options.host.disk.remove(path);
     this.#listed = this.#listed.filter((backup) => backup.path !== path);
@@ -335,9 +337,9 @@ export class BackupDirectory {
       this.#examined.get(path)!.seenMs <= agreement.beganMs;
   }
 
-  async #firstGood(backups: readonly ScheduledBackup[]): Promise<ScheduledBackup | undefined> {
+  async #firstIntact(backups: readonly ScheduledBackup[]): Promise<ScheduledBackup | undefined> {
     for (const backup of backups) {
-      if (await this.#isGood(backup)) return backup;
+      if (await this.#isIntact(backup)) return backup;
     }
   }
 
@@ -383,15 +385,15 @@ export class BackupDirectory {
     }
   }
 
-  async #isGood(backup: ScheduledBackup): Promise<boolean> {
+  async #isIntact(backup: ScheduledBackup): Promise<boolean> {
     const { path } = backup;
     const { host: { disk }, machine } = this.#options;
     if (path === this.#verified) return true;
     if (this.#damaged.has(path)) return false;
     try {
       // Another store may have another state machine.
-      const sink = this.#isOfStore(backup) ? machine.verifier() : TRUSTING;
-      await readBackup(this.#paced(piecesOf(disk, path)), { name: path, sink });
+      const sink = this.#isOfStore(backup) ? machine.verifier() : ACCEPT_ALL_VERIFIER;
+      await readBackup(this.#paced(readChunks(disk, path)), { name: path, sink });
     } catch (error) {
       if (!(error instanceof BackupDamagedError || error instanceof DecodeError)) throw error;
       this.#onDamaged(path, error);
@@ -411,14 +413,14 @@ export class BackupDirectory {
    * backup does not block the thread.
    */
   async *#paced(
-    pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
     const { host: { scheduler }, signal, onProgress } = this.#options;
-    for await (const piece of pieces) {
+    for await (const chunk of chunks) {
       await scheduler.pause();
       signal.throwIfAborted();
       onProgress();
-      yield piece;
+      yield chunk;
       await scheduler.pause();
     }
   }

@@ -15,7 +15,7 @@ import type { Disk, Host } from "../host/host.ts";
  * @returns The result of `verify`.
  */
 export async function writeBackup<Verified>(
-  pieces: AsyncIterable<Uint8Array>,
+  chunks: AsyncIterable<Uint8Array>,
   { disk, path, draft, verify }: {
     readonly disk: Disk;
     readonly path: string;
@@ -24,8 +24,8 @@ export async function writeBackup<Verified>(
   },
 ): Promise<Verified> {
   try {
-    await writeSynced(pieces, { disk, path: draft });
-    const verified = await verify(piecesOf(disk, draft));
+    await writeSynced(chunks, { disk, path: draft });
+    const verified = await verify(readChunks(disk, draft));
     await disk.rename(draft, path);
     await disk.syncDirectory(dirname(path));
     return verified;
@@ -37,14 +37,14 @@ export async function writeBackup<Verified>(
 }
 
 async function writeSynced(
-  pieces: AsyncIterable<Uint8Array>,
+  chunks: AsyncIterable<Uint8Array>,
   { disk, path }: { readonly disk: Disk; readonly path: string },
 ): Promise<void> {
   using file = await disk.openWriter(path, "replace");
   let unsyncedBytes = 0;
-  for await (const piece of pieces) {
-    await file.write(piece);
-    unsyncedBytes += piece.length;
+  for await (const chunk of chunks) {
+    await file.write(chunk);
+    unsyncedBytes += chunk.length;
     if (unsyncedBytes < SYNC_BYTES) continue;
     await file.sync();
     unsyncedBytes = 0;
@@ -63,11 +63,11 @@ export class BackupGoneError extends Error {}
  *
  * @throws {BackupGoneError} if the file does not exist
  */
-export async function* piecesOf(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
+export async function* readChunks(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
   using file = await disk.openReader(path);
   if (file === null) throw new BackupGoneError("Cannot verify the backup: Its file is gone");
   for (;;) {
-    const space = new Uint8Array(PIECE_BYTES);
+    const space = new Uint8Array(CHUNK_BYTES);
     const count = await file.read(space);
     if (count === null) return;
     yield space.subarray(0, count);
@@ -82,8 +82,8 @@ export async function* piecesOf(disk: Disk, path: string): AsyncGenerator<Uint8A
 export async function readHeader(disk: Disk, path: string): Promise<BackupHeader> {
   const reader = new BackupReader(path, () => {});
   try {
-    for await (const piece of piecesOf(disk, path)) {
-      reader.push(piece);
+    for await (const chunk of readChunks(disk, path)) {
+      reader.push(chunk);
       if (reader.header !== null) break;
     }
   } catch (error) {
@@ -93,7 +93,7 @@ export async function readHeader(disk: Disk, path: string): Promise<BackupHeader
   return reader.header ?? reader.finish().header;
 }
 
-const PIECE_BYTES = 65_536;
+const CHUNK_BYTES = 65_536;
 
 /** A scheduled backup, as its file name describes it. */
 export interface ScheduledBackup {
@@ -129,7 +129,7 @@ export const LOST_SUFFIX = ".lost";
  * Returns the names of the backups that have a `.lost` marker file among `names`, whether or not
  * the backups still exist.
  */
-export function markedAmong(names: readonly string[]): Set<string> {
+export function namesMarkedLost(names: readonly string[]): Set<string> {
   const marked = names.filter((name) => name.endsWith(LOST_SUFFIX))
     .map((name) => name.slice(0, -LOST_SUFFIX.length));
   return new Set(marked.filter((name) => SCHEDULED_NAME.test(name)));
@@ -152,7 +152,7 @@ export function scheduledPath(
 /** Returns the scheduled backups among the names in a directory, in the order of their revisions. */
 export function scheduledAmong(names: readonly string[], directory: string): ScheduledBackup[] {
   const backups: ScheduledBackup[] = [];
-  const marked = markedAmong(names);
+  const marked = namesMarkedLost(names);
   for (const name of names) {
     const [, time = "", revision, clusterId, storeId = null] = SCHEDULED_NAME.exec(name) ?? [];
     const takenAtMs = Date.parse(time.replace(/^(.{4})(..)(.{5})(..)/, "$1-$2-$3:$4:"));

@@ -14,7 +14,7 @@ const STORES_MAX = 8;
  * Summarizes, store by store, the backups that are not the running store's, for status reports.
  * Stores whose data seems to be lost come last.
  */
-export function describeOthers(
+export function describeOtherStores(
   others: readonly ScheduledBackup[],
   { running, directory, dateMs }: {
     readonly running: RunningStore & { readonly storeId: string | null };

@@ -17,8 +17,8 @@ import type { NodeEvent } from "../monitor/node_events.ts";
 import type { AdminService, ServingNode, StoreView } from "../service/services.ts";
 import { type BackedUpMachine, BackupDirectory } from "./directory.ts";
 import { byRevision, type ScheduledBackup } from "./files.ts";
-import { describeOthers } from "./other_stores.ts";
-import { type DataNeeds, spareBytesIn } from "./room.ts";
+import { describeOtherStores } from "./other_stores.ts";
+import { type DataNeeds, spareBytesIn } from "./disk_space.ts";
 import { storesOf } from "./stores.ts";
 
 export interface ScheduledBackupsOptions extends BackupConfig {
@@ -58,7 +58,7 @@ export class ScheduledBackups {
    * Whether backups were deleted for lack of space, and the directory has had fewer than `keep`
    * since.
    */
-  #isCutShort = false;
+  #hasDeletedForSpace = false;
   /** The monotonic time at which the disk last responded. */
   #progressMs = 0;
   #timer: Timer | undefined;
@@ -80,7 +80,7 @@ export class ScheduledBackups {
   /** The newest backup, and the last failure. */
   get state(): BackupState {
     const { intervalMs, host: { clock } } = this.#options;
-    const newest = this.#counted.at(-1);
+    const newest = this.#validBackups.at(-1);
     const last = newest === undefined
       ? null
       : { ageMs: Math.max(0, clock.dateMs() - newest.takenAtMs), revision: newest.revision };
@@ -109,8 +109,8 @@ export class ScheduledBackups {
       path: resolve(directory),
       count: own.length,
       keep,
-      shortOfRoom: this.#isCutShort,
-      others: describeOthers(others, {
+      shortOfRoom: this.#hasDeletedForSpace,
+      others: describeOtherStores(others, {
         running,
         directory: this.#directory,
         dateMs: clock.dateMs(),
@@ -128,7 +128,9 @@ export class ScheduledBackups {
       this.#running = this.maybeSave().then(() => {
         if (this.#stopped.signal.aborted) return;
         this.#timer?.cancel();
-        this.start(this.#failure === null ? Math.min(this.#slotMs, LOOK_MS_MAX) : this.#slotMs);
+        this.start(
+          this.#failure === null ? Math.min(this.#slotMs, CHECK_INTERVAL_MS_MAX) : this.#slotMs,
+        );
       });
       this.#reportHangAfter(HANG_MS);
     });
@@ -153,7 +155,7 @@ export class ScheduledBackups {
    */
   async maybeSave(): Promise<boolean> {
     try {
-      await this.#review();
+      await this.#refreshDirectory();
       const isSaved = this.#isDue && await this.#save();
       if (isSaved || this.#hasCurrent) {
         await this.#prune();
@@ -174,16 +176,16 @@ export class ScheduledBackups {
    * Refreshes what is known about the directory: which backups it has, whether the store continues
    * their history, and which is the newest intact one of each store.
    */
-  async #review(): Promise<void> {
+  async #refreshDirectory(): Promise<void> {
     await this.#directory.list();
     try {
       if (this.#origin === null || this.#directory.needsComparison) await this.#capture();
     } finally {
       // The log may have grown into the space of the backups, with or without a quorum.
-      if (this.#directory.own.length > 1) await this.#makeRoom(0);
+      if (this.#directory.own.length > 1) await this.#freeSpaceFor(0);
     }
     await this.#directory.updateMarks();
-    await this.#directory.verifyLatest(this.#counted);
+    await this.#directory.verifyLatest(this.#validBackups);
     for (const { backups } of storesOf(this.#directory.others)) {
       await this.#directory.verifyLatest(backups);
     }
@@ -193,7 +195,7 @@ export class ScheduledBackups {
    * The backups that count when deciding whether a new one is due. While the store has no id,
    * backups of the same cluster that are not ahead of it are assumed to be its own.
    */
-  get #counted(): readonly ScheduledBackup[] {
+  get #validBackups(): readonly ScheduledBackup[] {
     const { service: { clusterId }, machine } = this.#options;
     const { own, others } = this.#directory;
     const trusted = machine.storeId !== null
@@ -209,7 +211,9 @@ export class ScheduledBackups {
   get #hasCurrent(): boolean {
     const { intervalMs, host: { clock } } = this.#options;
     const current = Math.floor(clock.dateMs() / intervalMs);
-    return this.#counted.some(({ takenAtMs }) => Math.floor(takenAtMs / intervalMs) === current);
+    return this.#validBackups.some(({ takenAtMs }) =>
+      Math.floor(takenAtMs / intervalMs) === current
+    );
   }
 
   get #isDue(): boolean {
@@ -241,7 +245,7 @@ export class ScheduledBackups {
     const header = { identity, takenAtMs: host.clock.dateMs(), revision, point };
     const sizeBytes = sizeBytesMax();
     const draft = await this.#directory.newDraft();
-    if (!await this.#makeRoom(sizeBytes)) throw new Error(NO_ROOM);
+    if (!await this.#freeSpaceFor(sizeBytes)) throw new Error(NO_SPACE_MESSAGE);
     try {
       const file = await this.#directory.write(header, { storeId, slices, draft });
       onEvent({ kind: "backup_saved", file, revision });
@@ -249,7 +253,7 @@ export class ScheduledBackups {
     } catch (error) {
       // The free space was unknown or has shrunk. Delete the oldest backup, so that the next
       // attempt has its space.
-      if (error instanceof NoSpaceError || isOutOfSpace(error)) await this.#removeOldestForRoom();
+      if (error instanceof NoSpaceError || isOutOfSpace(error)) await this.#removeOldestForSpace();
       throw error;
     }
   }
@@ -259,12 +263,12 @@ export class ScheduledBackups {
    * more are free. Returns whether that succeeded. If it cannot succeed, deletes only what the data
    * directory needs.
    */
-  async #makeRoom(sizeBytes: number): Promise<boolean> {
+  async #freeSpaceFor(sizeBytes: number): Promise<boolean> {
     const { directory, host: { disk }, dataNeeds, keep } = this.#options;
     let spareBytes = await spareBytesIn(directory, { disk, data: dataNeeds() });
     if (spareBytes >= sizeBytes) return true;
     const sizes = new Map<ScheduledBackup, number>();
-    for (const backup of await this.#directory.expendable("space")) {
+    for (const backup of await this.#directory.deletable("space")) {
       sizes.set(backup, await this.#directory.sizeBytesOf(backup));
     }
     const fits = sizes.values().reduce((sum, size) => sum + size, spareBytes) >= sizeBytes;
@@ -272,16 +276,16 @@ export class ScheduledBackups {
       if (spareBytes >= (fits ? sizeBytes : 0)) break;
       await this.#directory.remove(backup);
       spareBytes += freedBytes;
-      this.#isCutShort = this.#directory.own.length < keep;
+      this.#hasDeletedForSpace = this.#directory.own.length < keep;
     }
     return fits;
   }
 
-  async #removeOldestForRoom(): Promise<void> {
-    const [oldest] = await this.#directory.expendable("space");
+  async #removeOldestForSpace(): Promise<void> {
+    const [oldest] = await this.#directory.deletable("space");
     if (oldest === undefined) return;
     await this.#directory.remove(oldest);
-    this.#isCutShort = true;
+    this.#hasDeletedForSpace = true;
   }
 
   async #prune(): Promise<void> {
@@ -289,10 +293,10 @@ export class ScheduledBackups {
     // compared it with the store.
     if (this.#directory.needsComparison) return;
     const excess = this.#directory.rotated.length - this.#options.keep;
-    if (excess >= 0) this.#isCutShort = false;
+    if (excess >= 0) this.#hasDeletedForSpace = false;
     if (excess <= 0) return;
-    const expendable = await this.#directory.expendable("rotation");
-    for (const backup of expendable.slice(0, excess)) await this.#directory.remove(backup);
+    const deletable = await this.#directory.deletable("rotation");
+    for (const backup of deletable.slice(0, excess)) await this.#directory.remove(backup);
   }
 
   #reportHangAfter(delayMs: number): void {
@@ -321,7 +325,8 @@ function causeOf(error: unknown): string {
   return error.message.split(/: \w+ '/)[0]!;
 }
 
-const NO_ROOM = "Skipped: A backup would fill the disk, or take the space that the log needs";
+const NO_SPACE_MESSAGE =
+  "Skipped: A backup would fill the disk, or take the space that the log needs";
 
 /**
  * The number of time slots per backup interval. Each member uses one, so that members that share a
@@ -332,7 +337,7 @@ const SLOT_MS_MAX = 60_000;
 /**
  * The longest time between two checks of the backup directory, unless the last attempt has failed.
  */
-const LOOK_MS_MAX = 5_000;
+const CHECK_INTERVAL_MS_MAX = 5_000;
 const CAPTURE_MS_MAX = 10_000;
 const ID_WAIT_MS_MAX = 60_000;
 /**

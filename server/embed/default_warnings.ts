@@ -18,7 +18,7 @@ export const ERRORS_MAX = 10;
  * For each event, the kinds of problems that it ends, so that they are reported again if they
  * recur.
  */
-const ENDS: Partial<Record<NodeEvent["kind"], readonly NodeEvent["kind"][]>> = {
+const PROBLEMS_ENDED_BY: Partial<Record<NodeEvent["kind"], readonly NodeEvent["kind"][]>> = {
   memory_ok: ["memory_high", "memory_full"],
   has_room: ["short_of_room"],
   backup_saved: ["backup_failed"],
@@ -32,7 +32,7 @@ const ENDS: Partial<Record<NodeEvent["kind"], readonly NodeEvent["kind"][]>> = {
 export class DefaultWarnings {
   readonly #wording: Wording;
   readonly #place: string;
-  readonly #troubles = new Set<NodeEvent["kind"]>();
+  readonly #reportedProblems = new Set<NodeEvent["kind"]>();
   readonly #errors = new Set<string>();
   #lastErrorMs = -Infinity;
 
@@ -49,17 +49,17 @@ export class DefaultWarnings {
   of(event: NodeEvent, nowMs: number = performance.now()): string | null {
     const text = event.kind === "internal_error"
       ? this.#ofError(event.error, nowMs)
-      : this.#ofTrouble(event);
+      : this.#ofProblem(event);
     return text === null ? null : `RaftKV: ${text}${this.#place}`;
   }
 
-  #ofTrouble(event: NodeEvent): string | null {
-    for (const kind of ENDS[event.kind] ?? []) this.#troubles.delete(kind);
-    const text = describeTrouble(event, this.#wording);
-    if (text === null || this.#troubles.has(event.kind)) return null;
-    this.#troubles.add(event.kind);
+  #ofProblem(event: NodeEvent): string | null {
+    for (const kind of PROBLEMS_ENDED_BY[event.kind] ?? []) this.#reportedProblems.delete(kind);
+    const text = describeProblem(event, this.#wording);
+    if (text === null || this.#reportedProblems.has(event.kind)) return null;
+    this.#reportedProblems.add(event.kind);
     // Do not warn again if a full store shrinks to nearly full.
-    if (event.kind === "memory_full") this.#troubles.add("memory_high");
+    if (event.kind === "memory_full") this.#reportedProblems.add("memory_high");
     return text;
   }
 
@@ -75,7 +75,7 @@ export class DefaultWarnings {
   }
 }
 
-function describeTrouble(event: NodeEvent, wording: Wording): string | null {
+function describeProblem(event: NodeEvent, wording: Wording): string | null {
   switch (event.kind) {
     case "memory_high":
     case "memory_full": {

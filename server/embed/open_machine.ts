@@ -90,7 +90,7 @@ export async function openMachine<State, Command, Result, Query, Answer>(
   node.finished.catch((error) => end = error instanceof Error ? error.message : String(error));
   const run = <T>({ signal }: MachineCallOptions, work: () => Promise<T>) =>
     end === null
-      ? within(signal, work)
+      ? runUntilAborted(signal, work)
       : Promise.reject(new ApiError("stopping", `The node has ended: ${end}`, "not_applied"));
   return {
     node,
@@ -118,7 +118,10 @@ export async function openMachine<State, Command, Result, Query, Answer>(
 }
 
 /** Waits for work, or until the signal is aborted. */
-async function within<T>(signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+async function runUntilAborted<T>(
+  signal: AbortSignal | undefined,
+  work: () => Promise<T>,
+): Promise<T> {
   if (signal === undefined) return await work();
   signal.throwIfAborted();
   const { promise: aborted, reject } = Promise.withResolvers<never>();

@@ -55,7 +55,7 @@ export function warnOfUnknownNames(
   const known = [...SETTINGS.map(optionOf), ...OTHER_OPTIONS, ...further];
   for (const name of Object.keys(options)) {
     if (known.includes(name)) continue;
-    if (PROTECTION.test(name)) throw new ConfigError(name, UNKNOWN_PROTECTION);
+    if (SECURITY_OPTION_PATTERN.test(name)) throw new ConfigError(name, UNKNOWN_SECURITY_OPTION);
     warn(name, nearestOption(name, known));
   }
   const spellings = SETTINGS.flatMap(spellingsOf);
@@ -90,6 +90,6 @@ function nearestOption(name: string, options: readonly string[]): string | undef
  * Matches option names that look like a root token or TLS option. An unknown one is an error,
  * because ignoring it would leave the store unprotected.
  */
-const PROTECTION = /^(?:root.?token|tls)/i;
-const UNKNOWN_PROTECTION =
+const SECURITY_OPTION_PATTERN = /^(?:root.?token|tls)/i;
+const UNKNOWN_SECURITY_OPTION =
   "There is no such option: Use rootToken or rootTokenFile, and tlsCert, tlsKey, tlsCa and tlsMode";

@@ -15,9 +15,9 @@ import { DefaultWarnings } from "./default_warnings.ts";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import type { OpenOptions } from "./options.ts";
-import { ownTransport } from "./own_transport.ts";
+import { inProcessTransport } from "./in_process_transport.ts";
 import { type NodeSetup, readOptions } from "./read_options.ts";
-import { CONNECT_TO_OWNER, throwWithAdvice } from "./second_opener.ts";
+import { DIRECTORY_IN_USE_ADVICE, throwWithAdvice } from "./directory_in_use.ts";
 import { type OnEvent, useNode } from "./shared_nodes.ts";
 
 /**
@@ -136,13 +136,13 @@ async function withNode<Store extends object>(
       startWith((start) => startEmbeddedNode(config, start), { ...setup, listeners }),
     onEvent: options.onEvent,
     isShared: options.isShared,
-  }).catch(throwWithAdvice(CONNECT_TO_OWNER));
+  }).catch(throwWithAdvice(DIRECTORY_IN_USE_ADVICE));
   try {
     const client = await open({
       endpoints: [node.url],
       discover: false,
       token,
-      ...ownTransport(node, wording),
+      ...inProcessTransport(node, wording),
       onClose: release,
       ...onError === undefined ? {} : { onError },
       ...timeoutMs === undefined ? {} : { timeoutMs },

@@ -24,7 +24,7 @@ export interface NodeSetup {
 }
 
 /** A setting as the program has given it. */
-interface Given {
+interface GivenSetting {
   /** The name under which it was given, such as `heal`, `settings.heal` or `RAFTKV_HEAL`. */
   readonly source: string;
   /** The value as text, in the form that the command-line flag takes. */
@@ -32,7 +32,7 @@ interface Given {
 }
 
 /** The given settings, by the names of their flags. */
-type GivenSettings = ReadonlyMap<string, Given>;
+type GivenSettings = ReadonlyMap<string, GivenSetting>;
 
 /**
  * The settings that a program has given. Each is valid on its own; their combination is not checked
@@ -82,21 +82,23 @@ export function readSettings(
   { further = [], variables = null }: Context,
 ): Settings {
   if (!isRecord(options)) {
-    throw new TypeError(`Expected options, such as { directory: "./data" }: ${shown(options)}`);
+    throw new TypeError(
+      `Expected options, such as { directory: "./data" }: ${inspectValue(options)}`,
+    );
   }
   if (options.settings !== undefined && !isRecord(options.settings)) {
     throw new TypeError("Expected `settings` to be an object, such as { heartbeatMs: 50 }");
   }
   warnOfUnknownNames(options, further);
   const reader = new SettingReader({ flags: {}, env: variables ?? {}, file: null }, SETTINGS);
-  const given = new Map<string, Given>();
+  const given = new Map<string, GivenSetting>();
   for (const setting of SETTINGS) {
     const option = readSetting(options, setting);
     const source = variableOf(setting.name);
     const found = reader.read(setting) === null ? option : { source, text: variables![source]! };
     if (found !== null) given.set(setting.name, found);
   }
-  checkProtections(options, given);
+  checkSecuritySettings(options, given);
   const written = new Map(given.entries().map(([name, { source }]) => [name, source]));
   return { given, wording: new Wording(written, variables === null ? "options" : "variables") };
 }
@@ -133,13 +135,16 @@ function mentionsOf(
 }
 
 /** Returns the value of a setting; null if it is not given. */
-function readSetting(options: OpenOptions<TokenSource>, setting: Setting<unknown>): Given | null {
-  let first: Given | null = null;
+function readSetting(
+  options: OpenOptions<TokenSource>,
+  setting: Setting<unknown>,
+): GivenSetting | null {
+  let first: GivenSetting | null = null;
   for (const [source, value] of mentionsOf(options, setting)) {
-    if (value === undefined || isNoOrigin(value, setting)) continue;
+    if (value === undefined || isEmptyOriginList(value, setting)) continue;
     const text = textOf(value, setting);
     if (text === null || setting.parse(text) === null) {
-      const found = setting.isSecret === true ? "" : `: ${shown(value)}`;
+      const found = setting.isSecret === true ? "" : `: ${inspectValue(value)}`;
       throw new ConfigError(source, `Expected ${expectedOf(setting)}${found}`);
     }
     first ??= { source, text };
@@ -154,7 +159,7 @@ function readSetting(options: OpenOptions<TokenSource>, setting: Setting<unknown
  * Whether the value is an empty `corsOrigin` list, which counts as not given. Other empty lists are
  * errors: with an empty `join`, the node would bootstrap a store of its own.
  */
-function isNoOrigin(value: unknown, { name }: Setting<unknown>): boolean {
+function isEmptyOriginList(value: unknown, { name }: Setting<unknown>): boolean {
   return name === "cors-origin" && Array.isArray(value) && value.length === 0;
 }
 
@@ -179,7 +184,7 @@ const EXPECTED_LISTS: Readonly<Record<string, string>> = {
 };
 
 /** The settings that secure a node (root token, TLS). Settings of one group are alternatives. */
-const PROTECTIONS: readonly (readonly string[])[] = [
+const SECURITY_SETTINGS: readonly (readonly string[])[] = [
   ["root-token", "root-token-file"],
   ["tls-cert"],
 ];
@@ -188,8 +193,8 @@ const PROTECTIONS: readonly (readonly string[])[] = [
  * Throws if a root token or TLS option is present but `undefined`, as an unset environment variable
  * would make it. Ignoring it would leave the store unprotected.
  */
-function checkProtections(options: OpenOptions<TokenSource>, given: GivenSettings): void {
-  for (const names of PROTECTIONS) {
+function checkSecuritySettings(options: OpenOptions<TokenSource>, given: GivenSettings): void {
+  for (const names of SECURITY_SETTINGS) {
     if (names.some((name) => given.has(name))) continue;
     const settings = SETTINGS.filter(({ name }) => names.includes(name));
     const [mention] = settings.flatMap((setting) => mentionsOf(options, setting));
@@ -204,6 +209,6 @@ function isRecord(value: unknown): value is object {
     !(value instanceof URL);
 }
 
-function shown(value: unknown): string {
+function inspectValue(value: unknown): string {
   return Deno.inspect(value, { breakLength: Infinity });
 }

@@ -12,9 +12,9 @@ import type { InOrder } from "@raftkv/client/direct/internal";
 import type { WhenProposed } from "@raftkv/server/embedded/internal";
 
 /** The place of a write in the queue. */
-interface Place {
-  previous: Place | null;
-  next: Place | null;
+interface QueuePlace {
+  previous: QueuePlace | null;
+  next: QueuePlace | null;
   /**
    * How many parties keep this place: the request itself, and each of its unfinished calls to the
    * node. It is 0 once the place has been removed from the queue.
@@ -32,8 +32,8 @@ interface Place {
 export class WriteOrder {
   readonly #whenProposed: WhenProposed;
   readonly #timers: Timers;
-  #first: Place | null = null;
-  #last: Place | null = null;
+  #first: QueuePlace | null = null;
+  #last: QueuePlace | null = null;
 
   constructor(whenProposed: WhenProposed, timers: Timers) {
     this.#whenProposed = whenProposed;
@@ -81,8 +81,8 @@ export class WriteOrder {
     call.then(release, release);
   }
 
-  #enter(): Place {
-    const place: Place = {
+  #enter(): QueuePlace {
+    const place: QueuePlace = {
       previous: this.#last,
       next: null,
       holders: 1,
@@ -95,12 +95,12 @@ export class WriteOrder {
     return this.#last = place;
   }
 
-  #release(place: Place): void {
+  #release(place: QueuePlace): void {
     if (place.holders > 1) place.holders--;
     else if (place.holders === 1) this.#leave(place);
   }
 
-  #leave(place: Place): void {
+  #leave(place: QueuePlace): void {
     const { previous, next } = place;
     place.holders = 0;
     place.next = null;

@@ -10,7 +10,7 @@
 //   1. the rest of a request   ByteBudget         half of the budget to be free; it waits at its client
 //   2. a handshake, a request  Admission          the thread, if very many have arrived together
 //      or a socket's bytes
-//      an embedded call        Breaks             a poll, if its program has kept the thread for long
+//      an embedded call        YieldTimer         a poll, if its program has kept the thread for long
 //      a request in memory     ByteBudget         earlier requests to end
 //   3. a write                 WriteQueue         earlier writes of its class to be applied
 //      a read                  Pacer              its slice of the thread
@@ -46,7 +46,7 @@
 // `take` overdraws, and `release` gives back.
 
 export { Admission, type Admit } from "./admission.ts";
-export { Breaks } from "./breaks.ts";
+export { YieldTimer } from "./yield_timer.ts";
 export { ByteBudget, HOLD_WAIT_MS_MAX, type Reservation } from "./byte_budget.ts";
 export { isTooLate, type Wait } from "./deadline.ts";
 export { ownerOf } from "./fair_queue.ts";

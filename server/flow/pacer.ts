@@ -16,7 +16,7 @@ export class Pacer {
    * The time by which the steps that ran at once will have been matched by an equally long idle
    * time. If it is too far ahead, further steps are deferred.
    */
-  #restedAtMs = -Infinity;
+  #idleDueUntilMs = -Infinity;
 
   constructor(host: Host) {
     this.#host = host;
@@ -29,11 +29,11 @@ export class Pacer {
   run(step: () => void, client: object = step): void {
     const { clock } = this.#host;
     const startMs = clock.nowMs();
-    const mustWait = this.#restedAtMs > startMs + BUDGET_MS ||
+    const mustWait = this.#idleDueUntilMs > startMs + BUDGET_MS ||
       (this.#waiting.size > 0 && this.#waiting.has(client));
     if (mustWait) return this.#defer(step, client);
     step();
-    this.#restedAtMs = Math.max(this.#restedAtMs, startMs) + 2 * (clock.nowMs() - startMs);
+    this.#idleDueUntilMs = Math.max(this.#idleDueUntilMs, startMs) + 2 * (clock.nowMs() - startMs);
   }
 
   #defer(step: () => void, client: object): void {

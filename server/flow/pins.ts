@@ -38,7 +38,7 @@ export function viewPin(
  *
  * @param responses In the order of their arrival.
  */
-export function overPinned<Response extends { readonly pin: Pin | undefined }>(
+export function responsesOverPinLimit<Response extends { readonly pin: Pin | undefined }>(
   responses: readonly Response[],
   spareBytes: number,
 ): Response[] {

@@ -20,7 +20,7 @@ export class PriorityClass<Write extends FairItem> {
   readonly #bytesOf = new Map<string, number>();
   #bytes = 0;
   /**
-   * The total cost of the writes in flight. It is an object so that `forgetUnderWay` can replace
+   * The total cost of the writes in flight. It is an object so that `forgetInFlight` can replace
    * it: writes that began earlier then subtract their cost from the old one.
    */
   #underWay = { cost: 0 };
@@ -57,7 +57,7 @@ export class PriorityClass<Write extends FairItem> {
   }
 
   /** Stops counting the writes now in flight, so that they no longer hold back waiting writes. */
-  forgetUnderWay(): void {
+  forgetInFlight(): void {
     this.#underWay = { cost: 0 };
   }
 

@@ -13,7 +13,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";
-import { overPinned, type Pin } from "./pins.ts";
+import { type Pin, responsesOverPinLimit } from "./pins.ts";
 
 /** The memory reserved for a response that is sent in chunks: enough for one chunk and its copy. */
 export const WINDOW_BYTES = 131_072;
@@ -87,7 +87,7 @@ interface Waiter extends PromiseWithResolvers<ResponseWindow> {
 export class ResponseWindows {
   readonly #sizeBytes: number;
   readonly #clock: Clock;
-  readonly #memory: SharedMemory;
+  readonly #memory: DynamicThresholdPool;
   /** The responses that have a window or wait for one, oldest first. */
   readonly #open = new Set<OpenResponse>();
   readonly #waiting = new Map<OpenResponse, Waiter>();
@@ -97,7 +97,7 @@ export class ResponseWindows {
   constructor(sizeBytes: number, clock: Clock) {
     this.#sizeBytes = sizeBytes;
     this.#clock = clock;
-    this.#memory = new SharedMemory(sizeBytes);
+    this.#memory = new DynamicThresholdPool(sizeBytes);
   }
 
   /** Whether any response waits. */
@@ -199,7 +199,7 @@ export class ResponseWindows {
 
   #limitPins(): void {
     for (;;) {
-      const pinning = overPinned([...this.#open].filter(isOld), this.#sizeBytes);
+      const pinning = responsesOverPinLimit([...this.#open].filter(isOld), this.#sizeBytes);
       if (pinning.length === 0) return;
       this.#evict(pinning.find(isStalled) ?? pinning[0]!);
     }
@@ -210,14 +210,14 @@ export class ResponseWindows {
     const stalled = [...this.#open].filter(isStalled).sort((a, b) =>
       b.sizeBytes - a.sizeBytes || b.blockedSeconds! - a.blockedSeconds!
     );
-    while (this.#delayOthers(stalled)) this.#evict(stalled.shift()!);
+    while (this.#areBlockingOthers(stalled)) this.#evict(stalled.shift()!);
   }
 
   /**
    * Whether these stalled responses hold more than `STALLED_SHARE` of the memory, and a waiting
    * response would fit without them.
    */
-  #delayOthers(responses: readonly OpenResponse[]): boolean {
+  #areBlockingOthers(responses: readonly OpenResponse[]): boolean {
     const heldBytes = responses.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     if (heldBytes <= STALLED_SHARE * this.#sizeBytes) return false;
     for (const response of responses) this.#memory.release(response);
@@ -240,7 +240,7 @@ export class ResponseWindows {
  * thus leave space for smaller ones, and a busy connection leaves space for others. Network
  * switches call this a dynamic threshold.
  */
-class SharedMemory {
+class DynamicThresholdPool {
   freeBytes: number;
   readonly #heldBytes = new WeakMap<object, number>();
 

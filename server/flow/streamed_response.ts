@@ -12,7 +12,7 @@ import { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./respons
  * An iterator over the chunks of a response. It yields a number instead for a step of work that has
  * produced no chunk, so that the consumer can pause there.
  */
-export type Pieces<Piece = Uint8Array> = Iterator<Piece | number> | AsyncIterator<Piece | number>;
+export type Pieces<Chunk = Uint8Array> = Iterator<Chunk | number> | AsyncIterator<Chunk | number>;
 
 /**
  * The node that sends a streamed response, and the check that its client is still allowed to read
@@ -31,17 +31,17 @@ export interface StreamedResponseOptions {
  * Streams the chunks of a long response at its client's pace, within a window of the response
  * memory.
  */
-export class StreamedResponse<Piece extends object> implements AsyncIterableIterator<Piece> {
+export class StreamedResponse<Chunk extends object> implements AsyncIterableIterator<Chunk> {
   /**
    * The source of the chunks. It is set to null at the end, so that a connection that stays open
    * does not keep a view of the store alive.
    */
-  #pieces: Pieces<Piece> | null;
+  #chunks: Pieces<Chunk> | null;
   readonly #options: StreamedResponseOptions;
   #window: ResponseWindow | undefined;
 
-  constructor(pieces: Pieces<Piece>, options: StreamedResponseOptions) {
-    this.#pieces = pieces;
+  constructor(chunks: Pieces<Chunk>, options: StreamedResponseOptions) {
+    this.#chunks = chunks;
     this.#options = options;
   }
 
@@ -62,14 +62,14 @@ export class StreamedResponse<Piece extends object> implements AsyncIterableIter
   }
 
   /** @throws {ApiError} `overloaded` if the response was evicted, or the failure of the check */
-  async next(): Promise<IteratorResult<Piece>> {
+  async next(): Promise<IteratorResult<Chunk>> {
     const { service: { host: { scheduler } }, check } = this.#options;
     this.#window?.onTaken();
     try {
       for (;;) {
         if (scheduler.isSpent) await scheduler.pause();
-        if (this.#pieces === null) throw new ApiError("overloaded", "The client read too slowly.");
-        const { done, value } = await this.#pieces.next();
+        if (this.#chunks === null) throw new ApiError("overloaded", "The client read too slowly.");
+        const { done, value } = await this.#chunks.next();
         if (done) return await this.return();
         if (typeof value === "number") continue;
         const denial = check();
@@ -83,11 +83,11 @@ export class StreamedResponse<Piece extends object> implements AsyncIterableIter
   }
 
   /** Ends the response. Further calls do nothing. */
-  async return(): Promise<IteratorResult<Piece>> {
-    const pieces = this.#pieces;
-    this.#pieces = null;
+  async return(): Promise<IteratorResult<Chunk>> {
+    const chunks = this.#chunks;
+    this.#chunks = null;
     this.#window?.release();
-    await pieces?.return?.();
+    await chunks?.return?.();
     return { done: true, value: undefined };
   }
 
@@ -109,15 +109,15 @@ export class StreamedResponse<Piece extends object> implements AsyncIterableIter
 export function* piecesOfText(
   ...texts: readonly Iterable<string>[]
 ): Generator<Uint8Array | number> {
-  let piece = "";
+  let chunk = "";
   for (const parts of texts) {
     for (const part of parts) {
-      piece += part;
-      if (part !== "" && piece.length < WINDOW_BYTES / 2) continue;
-      const bytes = Buffer.from(piece);
-      piece = "";
+      chunk += part;
+      if (part !== "" && chunk.length < WINDOW_BYTES / 2) continue;
+      const bytes = Buffer.from(chunk);
+      chunk = "";
       yield bytes.length > 0 ? bytes : 0;
     }
   }
-  if (piece !== "") yield Buffer.from(piece);
+  if (chunk !== "") yield Buffer.from(chunk);
 }

@@ -193,12 +193,12 @@ export class WriteQueue {
   #forgetSlowWrites(nowMs: number): void {
     const { term, leaderId } = this.#options.replica;
     // Writes sent to an earlier leader may get no response until their deadline.
-    if (term !== this.#term) this.#costly.forgetUnderWay();
+    if (term !== this.#term) this.#costly.forgetInFlight();
     this.#term = term;
     // A renewal takes effect from the time at which the leader appends it, so it must not wait for
     // earlier ones to commit.
     if (leaderId !== null && nowMs >= this.#renewedAtMs + RENEWAL_WAIT_MS_MAX) {
-      this.#renewals.forgetUnderWay();
+      this.#renewals.forgetInFlight();
     }
   }
 

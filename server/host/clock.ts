@@ -18,7 +18,7 @@ export function instantOf(clock: Clock): Instant {
  * Reads the clock for a replica with a custom state machine. Such a machine has no leases, so the
  * timestamps of its entries can follow the system's date.
  */
-export function datedInstantOf(clock: Clock): Instant {
+export function wallClockInstantOf(clock: Clock): Instant {
   const systemMs = clock.dateMs();
   return { monotonicMs: clock.nowMs(), wallMs: Math.max(0, Math.round(systemMs)), systemMs };
 }

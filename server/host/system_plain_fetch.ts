@@ -8,7 +8,7 @@ import { addressOf } from "@raftkv/core/api/address/internal";
 import { connectTcp } from "@raftkv/transport/internal";
 import type { OutgoingRequest } from "./host.ts";
 
-const BROKEN_OFF = "The connection has closed before the end of a response";
+const CLOSED_EARLY_MESSAGE = "The connection has closed before the end of a response";
 
 /**
  * Sends a request to an `http:` URL without a proxy, and returns the response once its body has
@@ -26,11 +26,11 @@ export async function fetchPlain(
       const outgoing = request(url, { ...options, createConnection: () => socket }, resolve);
       outgoing.on("error", reject);
       // After a response that switches protocols, there is no other event.
-      outgoing.on("close", () => reject(new Error(BROKEN_OFF)));
+      outgoing.on("close", () => reject(new Error(CLOSED_EARLY_MESSAGE)));
       outgoing.end(body);
     });
     const bytes = await arrayBuffer(response).catch(() => {
-      throw new Error(BROKEN_OFF);
+      throw new Error(CLOSED_EARLY_MESSAGE);
     });
     const headers = Object.entries(response.headers).map(([name, value]) => [name, `${value}`]);
     return new Response(bytes.byteLength === 0 ? null : bytes, {

@@ -16,7 +16,7 @@ export function encodeCommand(command: unknown): Uint8Array {
     throw new TypeError(`Cannot encode a command: JSON has no value of the type ${typeof command}`);
   }
   // A replacer is slow, so use it only if the text shows an empty object.
-  if (text.includes("{}")) JSON.stringify(command, refuseEmptied);
+  if (text.includes("{}")) JSON.stringify(command, refuseIfSerializedEmpty);
   return encoder.encode(text);
 }
 
@@ -24,7 +24,7 @@ export function encodeCommand(command: unknown): Uint8Array {
  * A replacer for `JSON.stringify` that throws for an object that would become `{}` and lose its
  * content, such as a Set, an Error or an object with only private fields.
  */
-function refuseEmptied(name: string, part: unknown): unknown {
+function refuseIfSerializedEmpty(name: string, part: unknown): unknown {
   if (typeof part !== "object" || part === null || Object.keys(part).length > 0) return part;
   if ("length" in part || JSON.stringify(part) !== "{}") return part;
   const type = mayHavePrivateFields(part)

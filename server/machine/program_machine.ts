@@ -43,7 +43,7 @@ import {
   messageOf,
   parseJson,
 } from "./results.ts";
-import { copyOfBytes, dismissPromise, mistakeOfApply } from "./state_loss.ts";
+import { copyOfBytes, silenceIfPromise, stateLossOfApply } from "./state_loss.ts";
 
 /** A `ProgramMachine` with any types of state, command, result and query. */
 export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknown, unknown>;
@@ -52,7 +52,7 @@ export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknow
  * The first cluster version in which a custom state machine's entries and snapshots carry a
  * version.
  */
-const VERSIONED = VERSIONS.machineVersions.state;
+const MACHINE_VERSIONS_SINCE = VERSIONS.machineVersions.state;
 
 /** The instance of a program's state machine on one node. */
 export class ProgramMachine<State, Command, Result, Query, Answer>
@@ -136,7 +136,9 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   maintenance({ stateVersion = 0, machineVersion = 0, random }: LeaderTime): Uint8Array | null {
-    if (stateVersion < VERSIONED || machineVersion === 0 || random === undefined) return null;
+    if (stateVersion < MACHINE_VERSIONS_SINCE || machineVersion === 0 || random === undefined) {
+      return null;
+    }
     const { clusterVersion, version, storeId } = this.#head;
     if (stateVersion <= clusterVersion && machineVersion <= version && storeId !== null) {
       return null;
@@ -175,7 +177,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
       ? SUPERSEDED
       : this.#execute(entry.json, { index, timeMs, version });
     const hashed = hashedBytesOf(result, { isForOlderReleases: this.#isUnversioned });
-    const hash = mixed(mixed(this.#head.hash, payload), hashed);
+    const hash = addToHash(addToHash(this.#head.hash, payload), hashed);
     this.#head = { ...this.#head, version, revision: this.revision + 1, hash };
     return copyOf(result, this.isSoleMember);
   }
@@ -199,7 +201,8 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   snapshot(): Iterable<Uint8Array> {
     const limits = {
       isJsonOnly: this.isReadByOlderReleases && this.#isUnversioned,
-      isRecursive: this.isReadByOlderReleases && this.#head.clusterVersion <= VERSIONED,
+      isRecursive: this.isReadByOlderReleases &&
+        this.#head.clusterVersion <= MACHINE_VERSIONS_SINCE,
     };
     try {
       return encodeMachineSnapshot(this.#save(limits), limits.isJsonOnly ? 1 : 2);
@@ -297,7 +300,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    * Whether the cluster version still admits releases that do not support versioned state machines.
    */
   get #isUnversioned(): boolean {
-    return this.#head.clusterVersion < VERSIONED;
+    return this.#head.clusterVersion < MACHINE_VERSIONS_SINCE;
   }
 
   get #hasDefaultSnapshot(): boolean {
@@ -323,13 +326,13 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     try {
       const command = parseJson(json) as Command;
       const returned = this.#definition.apply(this.#state, command, context);
-      if (returned === undefined || returned === null) return refusalOfNothing(returned);
+      if (returned === undefined || returned === null) return refusalOfNullishReturn(returned);
       const { state, result } = returned;
       // A new state may share its parts with the old one.
       mayHaveChanged = typeof this.#state === "object" && this.#state !== null;
       // Throws for a result that JSON cannot express, before it could stop every node.
       JSON.stringify({ kind: "applied", result });
-      const mistake = mistakeOfApply(returned, this.#state);
+      const mistake = stateLossOfApply(returned, this.#state);
       if (mistake !== null) {
         this.#noteLoss(`apply returned ${mistake} at log index ${context.index}`);
       }
@@ -350,19 +353,21 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 
   /** Records why saving the state has failed, and returns the reason to report. */
   #noteFailure(error: unknown): string {
-    return this.#lastFailure = this.#loss ?? explain(error);
+    return this.#lastFailure = this.#loss ?? explainSaveFailure(error);
   }
 
   #save(limits: ReaderLimits): MachineSnapshot {
     if (this.#loss !== null) throw new TypeError(this.#loss);
     const isDefault = this.#hasDefaultSnapshot;
-    const state = isDefault ? encoder.encode(writeState(this.#state, limits)) : this.#ownBytes();
+    const state = isDefault
+      ? encoder.encode(writeState(this.#state, limits))
+      : this.#customSnapshotBytes();
     this.#savedBytes = state.length;
     this.#lastFailure = null;
     return { head: this.#head, state, isDefault };
   }
 
-  #ownBytes(): Uint8Array {
+  #customSnapshotBytes(): Uint8Array {
     const { snapshot, restore } = this.#definition;
     const returned: unknown = snapshot?.(this.#state) ?? null;
     if (returned === null) return this.#jsonBytes();
@@ -393,7 +398,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    * `hint`.
    */
   #requireEqual(bytes: Uint8Array, hint: string): Uint8Array {
-    if (areStatesEqual(this.#state, this.#ownState(bytes))) return bytes;
+    if (areStatesEqual(this.#state, this.#restoreCustomSnapshot(bytes))) return bytes;
     throw new TypeError(`The restored state would differ from the saved one: ${hint}`);
   }
 
@@ -404,12 +409,12 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
         "Cannot restore a snapshot that the program's own function wrote: Keep snapshot and restore",
       );
     }
-    return this.#ownState(state);
+    return this.#restoreCustomSnapshot(state);
   }
 
-  #ownState(bytes: Uint8Array): State {
+  #restoreCustomSnapshot(bytes: Uint8Array): State {
     const state = (this.#definition.restore ?? parseJson)(bytes);
-    if (dismissPromise(state)) {
+    if (silenceIfPromise(state)) {
       throw new TypeError("Cannot restore a snapshot: restore returned a promise");
     }
     return state as State;
@@ -433,7 +438,7 @@ const NO_LIMITS: ReaderLimits = { isJsonOnly: false };
  * The refusal for an `apply` that returned null or undefined. Older releases include the message in
  * the state hash, so it repeats the exact words of the V8 error that they get.
  */
-function refusalOfNothing(returned: null | undefined): MachineResult<never> {
+function refusalOfNullishReturn(returned: null | undefined): MachineResult<never> {
   const message =
     `Cannot destructure property 'state' of 'this[#definition].apply(...)' as it is ${returned}.`;
   return { kind: "refused", message };
@@ -449,7 +454,7 @@ function refusePrivateFields(_name: string, part: unknown): unknown {
 }
 
 /** Says why a state cannot be saved, and what helps. */
-function explain(error: unknown): string {
+function explainSaveFailure(error: unknown): string {
   if (!(error instanceof UnsavableValueError)) {
     return `The state cannot be converted to a snapshot and back: ${error}`;
   }
@@ -460,13 +465,13 @@ function explain(error: unknown): string {
 /** Says why a state cannot be saved while members may run an older release. */
 function explainLimit({ message }: UnsavableValueError, { isJsonOnly }: ReaderLimits): string {
   const form = isJsonOnly ? "JSON" : "limited in depth";
-  const version = isJsonOnly ? VERSIONED : VERSIONED + 1;
+  const version = isJsonOnly ? MACHINE_VERSIONS_SINCE : MACHINE_VERSIONS_SINCE + 1;
   return `${message}, and snapshots are ${form} until every member has connected with a release ` +
     `of RaftKV that agrees to cluster version ${version}`;
 }
 
 /** Adds bytes to a 32-bit FNV-1a hash. It detects accidental differences, not forgeries. */
-function mixed(hash: number, bytes: Uint8Array): number {
+function addToHash(hash: number, bytes: Uint8Array): number {
   let mix = hash;
   for (const byte of bytes) mix = Math.imul(mix ^ byte, 0x0100_0193);
   return mix >>> 0;

@@ -8,13 +8,13 @@ import { copyWithClasses } from "./copy_with_classes.ts";
 import type { MachineResult } from "./definition.ts";
 
 /** Describes the nodes that will read or hash an encoded result. */
-interface Readers {
+interface ReaderCompatibility {
   /** Whether some of them may run a release that does not support versioned state machines. */
   readonly isForOlderReleases: boolean;
 }
 
 /** A result as it is sent in tagged JSON, which preserves values such as `Map`, `Set` and `Date`. */
-interface Exact<Result> {
+interface TaggedResult<Result> {
   readonly exact: Result;
 }
 
@@ -22,7 +22,7 @@ interface Exact<Result> {
  * A result as it is sent in plain JSON. `exactText` holds its tagged form too; older releases
  * ignore it.
  */
-type Plain = MachineResult<unknown> & { readonly exactText?: string };
+type PlainResult = MachineResult<unknown> & { readonly exactText?: string };
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -38,7 +38,7 @@ export function copyOf<Result>(
 ): MachineResult<Result> {
   if (result.kind !== "applied") return result;
   const text = exactTextOf(result);
-  if (text !== null) return resultIn(text);
+  if (text !== null) return parseTaggedResult(text);
   try {
     if (isSoleMember()) return { kind: "applied", result: copyWithClasses(result.result) };
   } catch { /* A proxy may throw. Its JSON has been written once already. */ }
@@ -46,7 +46,10 @@ export function copyOf<Result>(
 }
 
 /** Encodes a result, for the leader to send to the node that forwarded the command. */
-export function encodeResult(result: MachineResult<unknown>, readers: Readers): Uint8Array {
+export function encodeResult(
+  result: MachineResult<unknown>,
+  readers: ReaderCompatibility,
+): Uint8Array {
   const exactText = exactTextOf(result);
   if (exactText !== null && !readers.isForOlderReleases) return encoder.encode(exactText);
   if (exactText?.includes('{"$":')) {
@@ -58,16 +61,19 @@ export function encodeResult(result: MachineResult<unknown>, readers: Readers): 
 
 /** @throws {DecodeError} if the bytes hold no result */
 export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
-  const json = parseJson(bytes) as Plain | Exact<unknown>;
-  if ("exact" in json) return resultIn(decoder.decode(bytes));
-  return json.exactText === undefined ? json : resultIn(json.exactText);
+  const json = parseJson(bytes) as PlainResult | TaggedResult<unknown>;
+  if ("exact" in json) return parseTaggedResult(decoder.decode(bytes));
+  return json.exactText === undefined ? json : parseTaggedResult(json.exactText);
 }
 
 /**
  * Returns the bytes of a result that go into the state hash. The message of a refusal is left out,
  * since a program may reword it, except for compatibility with older releases, which include it.
  */
-export function hashedBytesOf(result: MachineResult<unknown>, readers: Readers): Uint8Array {
+export function hashedBytesOf(
+  result: MachineResult<unknown>,
+  readers: ReaderCompatibility,
+): Uint8Array {
   if (result.kind === "applied") return encoder.encode(JSON.stringify(result));
   const message = readers.isForOlderReleases ? result.message : undefined;
   return encoder.encode(JSON.stringify({ kind: result.kind, message }));
@@ -91,8 +97,8 @@ function mayNeedTag(value: unknown): boolean {
   return typeof value === "object";
 }
 
-function resultIn<Result>(text: string): MachineResult<Result> {
-  return { kind: "applied", result: (readState(text) as Exact<Result>).exact };
+function parseTaggedResult<Result>(text: string): MachineResult<Result> {
+  return { kind: "applied", result: (readState(text) as TaggedResult<Result>).exact };
 }
 
 /** Returns the text of whatever `apply` has thrown, which may come from a command. */

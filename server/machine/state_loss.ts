@@ -5,10 +5,10 @@
  * Checks the return value of a program's `apply`. If using it loses the state, describes what was
  * returned, as in "a promise"; otherwise returns null.
  */
-export function mistakeOfApply(returned: unknown, stateBefore: unknown): string | null {
+export function stateLossOfApply(returned: unknown, stateBefore: unknown): string | null {
   const fields = Object(returned);
-  if (dismissPromise(fields)) return "a promise";
-  if ("state" in fields) return dismissPromise(fields.state) ? "a promise as the state" : null;
+  if (silenceIfPromise(fields)) return "a promise";
+  if ("state" in fields) return silenceIfPromise(fields.state) ? "a promise as the state" : null;
   const hadState = stateBefore !== undefined && stateBefore !== null;
   // Without `state`, only a bare result or an empty object is harmless. Any other value may be the
   // first state, returned without its `{ state }` wrapper.
@@ -26,7 +26,7 @@ export function copyOfBytes(returned: unknown): Uint8Array | null {
   if (returned instanceof ArrayBuffer || returned instanceof SharedArrayBuffer) {
     return new Uint8Array(returned).slice();
   }
-  if (typeof returned !== "object" || returned === null || dismissPromise(returned)) return null;
+  if (typeof returned !== "object" || returned === null || silenceIfPromise(returned)) return null;
   if (!("length" in returned || Symbol.iterator in returned)) return null;
   const items = Array.from(returned as ArrayLike<unknown>, (item) => Number(item ?? 0));
   // A list such as `[count >> 8, count]` relies on truncation to eight bits, so any finite number
@@ -39,7 +39,7 @@ export function copyOfBytes(returned: unknown): Uint8Array | null {
  * Returns whether a value is a promise, and if so ignores its rejection. Nobody awaits it, so a
  * rejection would otherwise end the process.
  */
-export function dismissPromise(value: unknown): boolean {
+export function silenceIfPromise(value: unknown): boolean {
   if (!(value instanceof Promise)) return false;
   value.catch(() => {});
   return true;

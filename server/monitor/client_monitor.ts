@@ -43,7 +43,7 @@ export const COUNTERS_MAX = 2_048;
  * alone would miss a client that leaks watches.
  */
 export const NAMED_BY_FIGURE_MAX = 50;
-const FIGURES = ["requestsPerSecond", "connections", "watches"] as const;
+const LOAD_FIELDS = ["requestsPerSecond", "connections", "watches"] as const;
 
 /**
  * Measures the load that each client puts on a node: requests per second, connections and watches.
@@ -185,17 +185,17 @@ function emptyRow(kind: Row["kind"], name: string): Row {
 
 /** Returns the rows that are among the first by any figure, and adds the rest to `others`. */
 function busiestOf(rows: readonly Row[], others: Row): Row[] {
-  const named = new Set(FIGURES.flatMap((figure) =>
+  const named = new Set(LOAD_FIELDS.flatMap((figure) =>
     rows.filter((row) => row[figure] > 0)
       .sort((a, b) => b[figure] - a[figure])
       .slice(0, NAMED_BY_FIGURE_MAX)
   ));
   for (const row of rows) {
     if (named.has(row)) continue;
-    for (const figure of FIGURES) others[figure] += row[figure];
+    for (const figure of LOAD_FIELDS) others[figure] += row[figure];
   }
   const shown = [...named].sort((a, b) => b.requestsPerSecond - a.requestsPerSecond);
-  if (FIGURES.some((figure) => others[figure] > 0)) shown.push(others);
+  if (LOAD_FIELDS.some((figure) => others[figure] > 0)) shown.push(others);
   for (const row of shown) row.requestsPerSecond = Math.round(row.requestsPerSecond * 100) / 100;
   return shown;
 }

@@ -7,13 +7,13 @@ import type { NodeEvent } from "./node_events.ts";
  * How long memory use must stay below the reported level before a lower level is reported, since a
  * store may hover around a limit.
  */
-const CALM_MS = 10_000;
+const LEVEL_DROP_DELAY_MS = 10_000;
 
 /**
  * If the last applied revision is older than this, the node may be replaying its log after a start
  * or an outage, so its memory use may not be current.
  */
-const PAST_MS = 10_000;
+const REPLAY_AGE_MS_MIN = 10_000;
 /**
  * While the node may be replaying its log, its memory use must stay unchanged for this long before
  * a higher level is reported.
@@ -38,8 +38,10 @@ export class MemoryObserver {
 
   /** Returns the event that the present memory causes, or null. */
   observe({ level, usedBytes, quotaBytes }: MemoryJson, nowMs: number): NodeEvent | null {
-    if (RANKS[level] < RANKS[this.#level] && nowMs < this.#seenMs + CALM_MS) return null;
-    if (RANKS[level] > RANKS[this.#level] && this.#revisionAgeMs() > PAST_MS) {
+    if (RANKS[level] < RANKS[this.#level] && nowMs < this.#seenMs + LEVEL_DROP_DELAY_MS) {
+      return null;
+    }
+    if (RANKS[level] > RANKS[this.#level] && this.#revisionAgeMs() > REPLAY_AGE_MS_MIN) {
       if (usedBytes !== this.#past.usedBytes) this.#past = { usedBytes, sinceMs: nowMs };
       if (nowMs < this.#past.sinceMs + SETTLE_MS) return null;
     }

@@ -3,7 +3,7 @@
 import { ClientMonitor, type ClientMonitorOptions } from "./client_monitor.ts";
 import { DiskGauge } from "./disk_gauge.ts";
 import type { NodeEvent } from "./node_events.ts";
-import { Onsets } from "./onsets.ts";
+import { ProblemStartTimes } from "./problem_start_times.ts";
 import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
@@ -26,7 +26,7 @@ export class Monitor implements RequestLog {
   readonly disk: DiskGauge;
   /** The limits of the process. */
   readonly memoryLimits: MemoryLimits;
-  readonly onsets: Onsets;
+  readonly onsets: ProblemStartTimes;
   readonly stalls: Stalls;
   readonly recentEvents = new RecentEvents();
   readonly sampler: Sampler = new Sampler(this);
@@ -46,7 +46,7 @@ export class Monitor implements RequestLog {
     const { tokenNameOf = () => undefined } = options;
     this.clients = new ClientMonitor({ clock: host.clock, tokenNameOf });
     this.disk = new DiskGauge(host);
-    this.onsets = new Onsets(host.clock);
+    this.onsets = new ProblemStartTimes(host.clock);
     this.stalls = new Stalls((event) => options.onEvent?.(event));
   }
 

@@ -12,7 +12,8 @@ const SYNC_SAMPLES_MIN = 5;
  * Matches the routes that probes and dashboards poll. They are left out of the samples, so that an
  * idle node looks idle.
  */
-const OBSERVING = /^\/(?:cluster\/|health|livez|readyz|metrics|v1\/(?:node|folder|changes))/;
+const MONITORING_ROUTES =
+  /^\/(?:cluster\/|health|livez|readyz|metrics|v1\/(?:node|folder|changes))/;
 
 /** The counters to sample. */
 export interface Counters {
@@ -20,7 +21,7 @@ export interface Counters {
   readonly fsync: Histogram;
 }
 
-interface Reading {
+interface CounterReading {
   readonly atMs: number;
   readonly revision: number;
   readonly requests: Total;
@@ -35,7 +36,7 @@ interface Reading {
  */
 export class Sampler {
   readonly #counters: Counters;
-  #readings: readonly Reading[] = [];
+  #readings: readonly CounterReading[] = [];
   #dueMs = 0;
 
   constructor(counters: Counters) {
@@ -48,7 +49,7 @@ export class Sampler {
     this.#dueMs = nowMs + INTERVAL_MS;
     const requests = { count: 0, sumMs: 0 };
     for (const { labels, durations: { total } } of this.#counters.routes) {
-      if (OBSERVING.test(labels.route)) continue;
+      if (MONITORING_ROUTES.test(labels.route)) continue;
       requests.count += total.count;
       requests.sumMs += total.sumMs;
     }

@@ -35,16 +35,16 @@ export interface PendingWork {
  * Detects and reports stalls of a node: a disk sync, a commit or a follower that makes no progress.
  */
 export class Stalls {
-  readonly sync: Wait;
-  readonly commit: Wait;
-  readonly #followers = new Map<NodeId, Wait>();
+  readonly sync: StallTimer;
+  readonly commit: StallTimer;
+  readonly #followers = new Map<NodeId, StallTimer>();
   readonly #onEvent: (event: NodeEvent) => void;
   #reviewedMs = 0;
 
   constructor(onEvent: (event: NodeEvent) => void) {
     this.#onEvent = onEvent;
-    this.sync = new Wait((kind, waitedMs) => onEvent({ kind, what: "sync", waitedMs }));
-    this.commit = new Wait((kind, waitedMs) => onEvent({ kind, what: "commit", waitedMs }));
+    this.sync = new StallTimer((kind, waitedMs) => onEvent({ kind, what: "sync", waitedMs }));
+    this.commit = new StallTimer((kind, waitedMs) => onEvent({ kind, what: "commit", waitedMs }));
   }
 
   /** The current stalls, as fields of the node's host status. */
@@ -84,8 +84,10 @@ export class Stalls {
     }
   }
 
-  #waitFor(peer: NodeId): Wait {
-    return new Wait((kind, waitedMs) => this.#onEvent({ kind, what: "follower", peer, waitedMs }));
+  #waitFor(peer: NodeId): StallTimer {
+    return new StallTimer((kind, waitedMs) =>
+      this.#onEvent({ kind, what: "follower", peer, waitedMs })
+    );
   }
 }
 
@@ -95,7 +97,7 @@ type Report = (kind: "stalled" | "stall_ended", waitedMs: number) => void;
  * Times the wait for one kind of work. A stall that persists or recurs is reported at growing
  * intervals.
  */
-class Wait {
+class StallTimer {
   readonly #report: Report;
   readonly #reminder = new Reminder();
   #position: number | null = null;

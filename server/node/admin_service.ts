@@ -146,7 +146,7 @@ export class StoreAdmin extends NodeAdmin<CommandResult, ReplicatedStore> {
     const { snapshotIndex, appliedIndex, leaderId } = this.service.status();
     if (snapshotIndex === appliedIndex && leaderId !== null) {
       await new Promise<CommandResult>((resolve, reject) =>
-        this.service.proposeThen(NO_EFFECT, { timeoutMs }, { resolve, reject })
+        this.service.proposeThen(NO_OP_COMMAND, { timeoutMs }, { resolve, reject })
       );
       // The result comes from the leader, so a follower may not have applied the command yet.
       await this.service.readable({ timeoutMs: endMs - clock.nowMs() });
@@ -159,4 +159,4 @@ export class StoreAdmin extends NodeAdmin<CommandResult, ReplicatedStore> {
  * A command that changes nothing, and only adds an entry to the log. It is accepted even on a full
  * disk.
  */
-const NO_EFFECT: Command = { kind: "maintain", compactRevision: 0 };
+const NO_OP_COMMAND: Command = { kind: "maintain", compactRevision: 0 };

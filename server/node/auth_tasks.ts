@@ -27,7 +27,7 @@ export class AuthTasks {
    * none.
    */
   #authIndex = 0;
-  #owesWarning: boolean;
+  #isWarningPending: boolean;
   #isWaiting = false;
   /**
    * The earliest time for the next attempt. A failed attempt triggers another cycle, which would
@@ -50,7 +50,7 @@ export class AuthTasks {
       if (change !== null || (!isIntact && guard.auth.isUsed)) this.#authIndex = entry.index;
     }
     if (this.#authIndex > 0) guard.pendingAuth = guard.auth.after(changes);
-    this.#owesWarning = !isLoopback(options.config.host);
+    this.#isWarningPending = !isLoopback(options.config.host);
   }
 
   /** Called after each cycle of the replica; advances whichever of the tasks are still open. */
@@ -60,7 +60,7 @@ export class AuthTasks {
       guard.pendingAuth = null;
     }
     const mustEnable = this.#mustEnable;
-    if (this.#isWaiting || isStopping || !(mustEnable || this.#owesWarning)) return;
+    if (this.#isWaiting || isStopping || !(mustEnable || this.#isWarningPending)) return;
     if (nowMs < this.#dueMs || this.#service.status().leaderId === null) return;
     if (mustEnable && this.#version.outdatedMembers().length > 0) return;
     this.#isWaiting = true;
@@ -80,10 +80,10 @@ export class AuthTasks {
   #onCaughtUp(): void {
     const { guard } = this.#service;
     guard.pendingAuth = null;
-    if (this.#owesWarning && !guard.isEnforced) {
+    if (this.#isWarningPending && !guard.isEnforced) {
       this.#options.onEvent({ kind: "unprotected", lacks: "tokens" });
     }
-    this.#owesWarning = false;
+    this.#isWarningPending = false;
     if (!this.#mustEnable || !this.#version.isUpgrading()) return this.#enable();
     // Enabling takes the first revision of a new cluster. Before the cluster version is raised,
     // that revision would get no timestamp, and nobody could tell that the store was empty before

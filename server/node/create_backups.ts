@@ -1,7 +1,7 @@
 // Connects the schedule of backups to the state and the data directory of a node.
 
-import { type BackedUpMachine, TRUSTING } from "../backups/directory.ts";
-import type { DataNeeds } from "../backups/room.ts";
+import { ACCEPT_ALL_VERIFIER, type BackedUpMachine } from "../backups/directory.ts";
+import type { DataNeeds } from "../backups/disk_space.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
 import { diskBoundBytesOf } from "../service/reports/host_status.ts";
 import type { ReportedService } from "../service/reports/sources.ts";
@@ -27,7 +27,7 @@ export function createBackups<Result>(
     get storeId() {
       return service.storeId;
     },
-    verifier: () => service.backupVerifier() ?? TRUSTING,
+    verifier: () => service.backupVerifier() ?? ACCEPT_ALL_VERIFIER,
   };
   return new ScheduledBackups({
     ...config.backups,

@@ -9,7 +9,7 @@ import { type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 import { requestIdOf } from "../auth/tokens.ts";
-import { Breaks, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
+import { SMALL_REQUEST_BYTES, YieldTimer } from "../flow/mod.ts";
 import { fieldsOf, JsonInput } from "../json/json_input.ts";
 import type { MessageOperation } from "../operations/operation.ts";
 import { apiErrorOf, failureBody } from "../service/calls/error_response.ts";
@@ -69,13 +69,13 @@ export interface DirectCallsOptions {
 export class DirectCalls {
   readonly #services: Services;
   readonly #options: DirectCallsOptions;
-  readonly #breaks: Breaks;
+  readonly #yieldTimer: YieldTimer;
   #isClosed = false;
 
   constructor(services: Services, options: DirectCallsOptions) {
     this.#services = services;
     this.#options = options;
-    this.#breaks = new Breaks(services.service.host.scheduler.loop);
+    this.#yieldTimer = new YieldTimer(services.service.host.scheduler.loop);
   }
 
   /**
@@ -85,25 +85,25 @@ export class DirectCalls {
    */
   async send(request: DirectRequest, { isOrdered = false } = {}): Promise<DirectResponse | null> {
     if (this.#isClosed) return null;
-    this.#breaks.onBegin();
+    this.#yieldTimer.onBegin();
     try {
-      if (this.#breaks.pending !== null) await this.#breaks.pending;
+      if (this.#yieldTimer.pending !== null) await this.#yieldTimer.pending;
       const call = this.#isClosed || isTooLarge(request, isOrdered) ? null : this.#parse(request);
       if (call === null) return null;
       const response = { content: await this.#execute(call, request), from: this.#source };
       const isLong = typeof response.content === "string" &&
         response.content.length > SHORT_RESPONSE_LENGTH_MAX;
       // The call still counts during this turn. Otherwise a loop of such calls would take no break.
-      if (isLong) await this.#breaks.nextTurn();
+      if (isLong) await this.#yieldTimer.nextTurn();
       return response;
     } finally {
-      this.#breaks.onEnd();
+      this.#yieldTimer.onEnd();
     }
   }
 
   /** Lets the event loop poll the sockets, and resolves outside any scheduler slice. */
-  takeBreak(): Promise<void> {
-    return this.#breaks.take();
+  yieldToSockets(): Promise<void> {
+    return this.#yieldTimer.take();
   }
 
   /**
@@ -112,7 +112,7 @@ export class DirectCalls {
    */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#breaks.pending;
+    await this.#yieldTimer.pending;
   }
 
   get #source(): DirectResponse["from"] {
@@ -148,7 +148,7 @@ export class DirectCalls {
     const observation = route.begin(caller, "in_process");
     monitor.clients.onRequest(caller);
     try {
-      const paced = call.kind === "read" ? withWholeText(call) : call;
+      const paced = call.kind === "read" ? withEagerResponse(call) : call;
       const { result: { json, revision } } = await execute(service, paced, caller);
       const text = typeof json === "string"
         ? json
@@ -178,7 +178,7 @@ function isTooLarge({ body, fields: { message } }: DirectRequest, isOrdered: boo
  * Changes a read so that it builds its whole response text at once, within the paced read.
  * Otherwise, in a burst, each response that waited to be built would keep a value in memory.
  */
-function withWholeText(call: ReadCall): ReadCall {
+function withEagerResponse(call: ReadCall): ReadCall {
   const respond: ReadCall["respond"] = (reader, context) => {
     const response = call.respond(reader, context);
     if (response instanceof Promise || typeof response.json === "string") return response;

@@ -41,7 +41,7 @@ export interface NodeApi<Service> extends Services<Service> {
    * Lets the embedding program yield to the event loop after the Hono app has built a long
    * response, so that it continues outside the scheduler's slice.
    */
-  readonly takeBreak?: DirectCalls["takeBreak"];
+  readonly yieldToSockets?: DirectCalls["yieldToSockets"];
   /**
    * Tells the embedding program when the replica has taken a write, so that it can keep its writes
    * in order.
@@ -58,7 +58,7 @@ export interface NodeApi<Service> extends Services<Service> {
 }
 
 /** The state machine that a node replicates, and its API. */
-export interface Replicated<Result, Service extends NodeService<Result>> extends LogChecks {
+export interface ReplicatedMachine<Result, Service extends NodeService<Result>> extends LogChecks {
   /** The state machine in its initial state; the node restores a snapshot into it. */
   readonly machine: StateMachine<Result>;
   /**
@@ -82,7 +82,7 @@ export interface LoopParts {
 
 /** Everything that a node consists of. */
 export interface NodeOptions<Result, Service extends NodeService<Result>>
-  extends NodeResources, Replicated<Result, Service> {
+  extends NodeResources, ReplicatedMachine<Result, Service> {
   readonly origins: Origins;
   readonly nodeId: NodeId;
   readonly clusterId: string;

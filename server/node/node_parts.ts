@@ -13,7 +13,8 @@ export interface NodePart {
   readonly onCycle?: (nowMs: number) => void;
   /**
    * The periodic check. It is called every 250 to 750 ms, in every role and also without a leader,
-   * and after each cycle that has changed a fact in `Standing`, such as the leader or the members.
+   * and after each cycle that has changed a fact in `KeyFactsTracker`, such as the leader or
+   * the members.
    */
   readonly review?: (nowMs: number) => void;
   /** Whether `review` is also called after each cycle that has applied entries. */
@@ -33,7 +34,7 @@ export interface NodePart {
 export interface Cycle {
   readonly nowMs: number;
   readonly hasApplied: boolean;
-  /** Whether the cycle has changed a fact in `Standing`, such as the leader or the members. */
+  /** Whether the cycle has changed a fact in `KeyFactsTracker`, such as the leader or the members. */
   readonly isChanged: boolean;
 }
 
@@ -102,7 +103,7 @@ export class NodeParts {
  * Detects changes of the facts that a node's components must learn at once: leader, term, members,
  * corruption, disk space, differing contents, cluster version and store id.
  */
-export class Standing {
+export class KeyFactsTracker {
   #facts: readonly unknown[] = [];
 
   /** Reads the facts, and returns whether any differs from the last call. */

@@ -28,7 +28,7 @@ export interface ProgramServiceOptions extends NodeServiceOptions<Result> {
 const VERSION_POLL_MS = 10;
 
 /** After a dry run of a snapshot, the node waits this many times its duration before the next one. */
-const DRY_RUN_PAUSE_TIMES = 100;
+const DRY_RUN_PAUSE_FACTOR = 100;
 
 /**
  * No dry runs of snapshots are made for a state larger than this, since a dry run blocks the node.
@@ -86,7 +86,7 @@ export class ProgramService extends MachineService<Result> {
     const { clock } = this.host;
     const endMs = clock.nowMs() + timeoutMs;
     for (;;) {
-      if (this.#isVersionInDoubt) await this.#awaitVersion(endMs);
+      if (this.#isVersionUnconfirmed) await this.#awaitVersion(endMs);
       const payload = encodeMachineEntry({ kind: "command", version: this.machineVersion, json });
       const result = await super.propose(payload, { timeoutMs: endMs - clock.nowMs() });
       if (result.kind === "applied" || result.isSuperseded !== true) return result;
@@ -98,7 +98,7 @@ export class ProgramService extends MachineService<Result> {
    * Whether the cluster may already use a later machine version than this node has applied, or is
    * about to switch to one.
    */
-  get #isVersionInDoubt(): boolean {
+  get #isVersionUnconfirmed(): boolean {
     const { version, versionMax, versions } = this.#machine;
     if (version === versionMax) return false;
     return !this.#hasCaughtUp || !versions.includes(version) ||
@@ -123,11 +123,11 @@ export class ProgramService extends MachineService<Result> {
     const { electionTimeoutMsMin } = this.#options.config.timing;
     // Wait only briefly for the switch, since the leader may be cut off from a member that this
     // node can reach. The current version is used meanwhile.
-    const patienceEndMs = clock.nowMs() +
+    const waitEndMs = clock.nowMs() +
       Math.min(electionTimeoutMsMin, (endMs - clock.nowMs()) / 2);
-    while (this.#isVersionInDoubt) {
+    while (this.#isVersionUnconfirmed) {
       const isUsable = this.#hasCaughtUp && this.#machine.versions.includes(this.machineVersion);
-      if (isUsable && clock.nowMs() >= patienceEndMs) return;
+      if (isUsable && clock.nowMs() >= waitEndMs) return;
       if (clock.nowMs() >= endMs) throw this.#versionFailure();
       if (this.isStopping) throw new ApiError("stopping");
       if (this.#hasCaughtUp) await sleep(clock, VERSION_POLL_MS);
@@ -198,7 +198,7 @@ export class ProgramService extends MachineService<Result> {
     if (reason !== null && isFirstFailure) this.#reportUnsaved(reason);
     this.#dryRun = {
       revision: this.#machine.revision,
-      nextMs: startMs + DRY_RUN_PAUSE_TIMES * tookMs,
+      nextMs: startMs + DRY_RUN_PAUSE_FACTOR * tookMs,
       hasFailed: reason !== null,
     };
   }

@@ -1,6 +1,6 @@
 // The pause between two slices of a snapshot, on a host's clock and scheduler.
 
-import { restMsAfter } from "@raftkv/storage/internal";
+import { sleepMsAfterWork } from "@raftkv/storage/internal";
 import { sleep } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 
@@ -17,12 +17,12 @@ const WORK_MS_MIN = 1.5;
 export function createSnapshotPause(
   { clock, scheduler }: Host,
 ): (workedMs: number) => Promise<void> {
-  let unrestedMs = 0;
+  let workedSinceSleepMs = 0;
   return async (workedMs) => {
-    unrestedMs += workedMs;
-    if (unrestedMs >= WORK_MS_MIN) {
-      const restMs = restMsAfter(unrestedMs);
-      unrestedMs = 0;
+    workedSinceSleepMs += workedMs;
+    if (workedSinceSleepMs >= WORK_MS_MIN) {
+      const restMs = sleepMsAfterWork(workedSinceSleepMs);
+      workedSinceSleepMs = 0;
       await sleep(clock, restMs);
     }
     if (scheduler.isSpent) await scheduler.pause(workedMs > 0 ? "bulk" : "prompt");

@@ -8,7 +8,7 @@ import { systemHost } from "../host/system_host.ts";
 import type { MachineResult } from "../machine/definition.ts";
 import { type AnyProgramMachine, ProgramMachine } from "../machine/program_machine.ts";
 import { createMachineApi, MachineService } from "./machine_service.ts";
-import type { Replicated } from "./node_options.ts";
+import type { ReplicatedMachine } from "./node_options.ts";
 import { ProgramService } from "./program_service.ts";
 import type { RunningNode } from "./running_node.ts";
 import {
@@ -85,12 +85,13 @@ export async function startMachineOn<Result>(
   config: NodeConfig,
   options: HostedStartOptions & { readonly host: Host },
 ): Promise<MachineNode<Result> & { readonly node: StoreNode }> {
-  const replicated: Replicated<Result, MachineService<Result>> = machine instanceof ProgramMachine
-    ? replicatedProgram(machine) as Replicated<
-      unknown,
-      MachineService<unknown>
-    > as typeof replicated
-    : { machine, createApi: (given) => createMachineApi(new MachineService(given), given) };
+  const replicated: ReplicatedMachine<Result, MachineService<Result>> =
+    machine instanceof ProgramMachine
+      ? replicatedProgram(machine) as ReplicatedMachine<
+        unknown,
+        MachineService<unknown>
+      > as typeof replicated
+      : { machine, createApi: (given) => createMachineApi(new MachineService(given), given) };
   const node = await startReplicated(replicated, config, options);
   const { service } = node;
   return {
@@ -105,7 +106,7 @@ export async function startMachineOn<Result>(
 
 function replicatedProgram(
   machine: AnyProgramMachine,
-): Replicated<MachineResult<unknown>, MachineService<MachineResult<unknown>>> {
+): ReplicatedMachine<MachineResult<unknown>, MachineService<MachineResult<unknown>>> {
   machine.isReadByOlderReleases = true;
   return {
     machine,

@@ -28,7 +28,7 @@ import { DirectCalls } from "./direct_calls.ts";
 import { ReplicatedStore, type ReplicatedStoreOptions } from "./store_service.ts";
 import type { NodeApi } from "./node_options.ts";
 import type { NodePart } from "./node_parts.ts";
-import { OwnQuota } from "./own_quota.ts";
+import { ReportedQuota } from "./reported_quota.ts";
 
 /** Creates the services of a store, and HTTP, WebSockets, Deno KV and etcd's API in front. */
 export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<ReplicatedStore> {
@@ -37,7 +37,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
   const { version, renewals, writeQueue, events } = service;
   const authTasks = new AuthTasks(service, version, options);
   const tokens = new ExpiringTokens(service.guard);
-  const quota = new OwnQuota(service, options);
+  const quota = new ReportedQuota(service, options);
   const admin = new StoreAdmin(service, options);
   const backups = createBackups({ service, admin }, options);
   const store = (): StoreGauges => ({
@@ -62,7 +62,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     backups,
     app,
     sendDirect: (request, options) => direct.send(request, options),
-    takeBreak: () => direct.takeBreak(),
+    yieldToSockets: () => direct.yieldToSockets(),
     whenProposed: service.whenProposed,
     acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
     serveGrpc: lazyGrpcHandler(etcd),

@@ -12,7 +12,7 @@ import { type Directory, openExisting, readStart, type Vfs, writeFileAtomic } fr
  * Error text for a directory that has an `incarnation` file but no log, which means that the node
  * has lost its votes and acknowledgements.
  */
-export const LOG_IS_GONE = 'It holds the file "incarnation" of an earlier run, but no log';
+export const MISSING_LOG_REASON = 'It holds the file "incarnation" of an earlier run, but no log';
 
 export const INCARNATION_NAME = "incarnation";
 

@@ -58,10 +58,10 @@ function holdsOwnEntriesOnly(
   const { votedFor } = hardState;
   // In the log of a custom state machine, which has no state version, the same bytes could be a
   // client's command.
-  const isUpkeep = (entry: Entry) =>
+  const isLeaderMaintenance = (entry: Entry) =>
     stateVersion > 1 && (hasLeaderCommand(entry) || clusterVersionSetBy(entry) > 0);
   const isOwn = (entry: StoredEntry) =>
-    !isCorrupt(entry) && (entry.kind === "noop" || isUpkeep(entry) ||
+    !isCorrupt(entry) && (entry.kind === "noop" || isLeaderMaintenance(entry) ||
       (entry.kind === "configuration" &&
         decodeConfiguration(entry.payload).members.every(({ id }) => id === nodeId)));
   return snapshot === null && base.index === 0 && (votedFor === null || votedFor === nodeId) &&

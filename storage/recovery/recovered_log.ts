@@ -77,8 +77,8 @@ export class RecoveredLog {
       const at = entry.index - this.#base.index - 1;
       const held = this.#entries.get(at);
       // If there is no such corrupt entry, it was overwritten or compacted after its repair.
-      const isMeant = held !== undefined && isCorrupt(held) && held.term === entry.term;
-      if (isMeant) this.#entries.set(at, entry);
+      const isRepairTarget = held !== undefined && isCorrupt(held) && held.term === entry.term;
+      if (isRepairTarget) this.#entries.set(at, entry);
     }
   }
 

@@ -148,14 +148,18 @@ function planSegment(segments: readonly FoundSegment[], place: number): PlannedS
   const decision = decide(SEGMENT_TABLE, {
     tail: scan.damage === null ? "clean" : scan.damage.couldBeTorn ? "torn" : "corrupt",
     isSealed: scan.isSealed,
-    next: next === undefined ? "none" : startOfNext(next, scan),
+    next: next === undefined ? "none" : relationToNextSegment(next, scan),
     vote: scan.hardState === null ? "unknown" : "known",
   });
   if (decision.action !== "refuse") return { name, scan, action: decision.action };
-  throw refusalOf(decision, { file: name, offsetBytes: scan.end.offsetBytes, damage: scan.damage });
+  throw errorOfRefusal(decision, {
+    file: name,
+    offsetBytes: scan.end.offsetBytes,
+    damage: scan.damage,
+  });
 }
 
-function refusalOf(
+function errorOfRefusal(
   { as, reason }: Refusal,
   { file, offsetBytes, damage = null }: {
     readonly file: string;
@@ -184,7 +188,7 @@ function requireScan({ name, sequence, reading }: FoundSegment): SegmentScan {
  * Tells where the next segment starts according to its header: at the end of the scanned segment
  * (`continues`), at the start of its last batch (`repeats`), or elsewhere (`disconnected`).
  */
-function startOfNext(
+function relationToNextSegment(
   next: FoundSegment,
   scan: SegmentScan,
 ): "continues" | "repeats" | "disconnected" {
@@ -225,13 +229,16 @@ interface SnapshotPlan {
 function planSnapshots(found: readonly FoundSnapshot[], log: RecoveredLog): SnapshotPlan {
   const quarantined: string[] = [];
   for (const [place, snapshot] of found.entries()) {
-    const decision = decide(SNAPSHOT_TABLE, factsOf(snapshot, log));
+    const decision = decide(SNAPSHOT_TABLE, snapshotFactsOf(snapshot, log));
     if (decision.action === "refuse") {
-      throw refusalOf(decision, { file: snapshot.name, offsetBytes: null });
+      throw errorOfRefusal(decision, { file: snapshot.name, offsetBytes: null });
     }
     if (decision.action === "skip") quarantined.push(snapshot.name);
     if (decision.action === "skip" || decision.action === "pass") continue;
-    const rest = found.slice(place).map((older) => ({ name: older.name, kept: keptFrom(older) }));
+    const rest = found.slice(place).map((older) => ({
+      name: older.name,
+      kept: storedSnapshotOf(older),
+    }));
     for (const { name, kept } of rest) if (kept === null) quarantined.push(name);
     const snapshots = rest.flatMap(({ kept }) => kept ?? []);
     return { quarantined, snapshots, replacesLog: decision.action === "replace" };
@@ -239,7 +246,7 @@ function planSnapshots(found: readonly FoundSnapshot[], log: RecoveredLog): Snap
   return { quarantined, snapshots: [], replacesLog: false };
 }
 
-function factsOf(snapshot: FoundSnapshot, log: RecoveredLog): SnapshotFacts {
+function snapshotFactsOf(snapshot: FoundSnapshot, log: RecoveredLog): SnapshotFacts {
   const header = headerOf(snapshot);
   if (header === null) return { content: "unreadable", place: "outside", logReached: false };
   const { last } = header.meta;
@@ -266,7 +273,7 @@ function headerOf({ header, index }: FoundSnapshot): SnapshotHeader | null {
  * Describes a snapshot file to keep, from its header alone; null if the header is corrupt. The
  * content of a snapshot that is older than the one in use is not checked.
  */
-function keptFrom(snapshot: FoundSnapshot): StoredSnapshot | null {
+function storedSnapshotOf(snapshot: FoundSnapshot): StoredSnapshot | null {
   const header = headerOf(snapshot);
   if (header === null || snapshot.header.kind !== "header") return null;
   return { meta: header.meta, headerBytes: snapshot.header.sizeBytes };

@@ -250,12 +250,12 @@ export function decide<Facts extends object, Decision>(
   table: readonly Row<Facts, Decision>[],
   facts: Facts,
 ): Decision {
-  const rows = table.filter((row) => agrees(row.when, facts));
+  const rows = table.filter((row) => matchesFacts(row.when, facts));
   invariant(rows.length === 1, "exactly one row decides", () => facts);
   return rows[0]!.decision;
 }
 
-function agrees<Facts extends object>(when: Partial<Facts>, facts: Facts): boolean {
+function matchesFacts<Facts extends object>(when: Partial<Facts>, facts: Facts): boolean {
   for (const name in when) {
     if (when[name] !== facts[name]) return false;
   }

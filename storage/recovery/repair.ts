@@ -154,8 +154,8 @@ async function resealPrevious(
   const [newest, sealed] = segments.toReversed();
   if (newest === undefined || sealed?.action !== "keep") return;
   const { lastBatch, startBytes } = newest.scan;
-  const hasGoneOn = lastBatch !== null && lastBatch.begin.offsetBytes > startBytes;
-  if (!hasGoneOn) await repairSegment(directory, { ...sealed, action: "seal" });
+  const hasLaterBatch = lastBatch !== null && lastBatch.begin.offsetBytes > startBytes;
+  if (!hasLaterBatch) await repairSegment(directory, { ...sealed, action: "seal" });
 }
 
 /**
@@ -179,7 +179,16 @@ async function rewriteNewest(
     const { salt, startBytes, header: { sequence, previous } } = scan;
     // The final empty batch itself may not be durable, so the next segment continues before it.
     const end = scan.lastBatch?.begin ?? scan.end;
-    const active = { name, sequence, previous, file, salt, startBytes, end, isInherited: true };
+    const active = {
+      name,
+      sequence,
+      previous,
+      file,
+      salt,
+      startBytes,
+      end,
+      isFromEarlierProcess: true,
+    };
     return { active, isSplit: false };
   }
 }

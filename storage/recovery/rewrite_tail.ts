@@ -55,9 +55,10 @@ export async function rewriteTail(
 ): Promise<RewrittenTail> {
   const { name, scan } = segment;
   const { lastBatch, startBytes, corruptRanges } = scan;
-  const isFarIn = lastBatch !== null && lastBatch.begin.offsetBytes - startBytes > copiedBytesMax;
+  const isTooLargeToCopy = lastBatch !== null &&
+    lastBatch.begin.offsetBytes - startBytes > copiedBytesMax;
   // Corrupt entries are identified by the records after them, so a segment with any is not split.
-  const isSplit = isFarIn && corruptRanges.length === 0;
+  const isSplit = isTooLargeToCopy && corruptRanges.length === 0;
   const fromBytes = isSplit ? lastBatch.begin.offsetBytes : 0;
   const bytes = new Uint8Array(scan.end.offsetBytes - fromBytes);
   const file = await directory.open(name, "write");

@@ -38,15 +38,15 @@ export async function findSnapshots(
   },
 ): Promise<FoundSnapshot[]> {
   const found: FoundSnapshot[] = [];
-  let isOneSound = false;
+  let hasIntactSnapshot = false;
   for (const { name, index } of snapshotFilesIn(names)) {
     const file = await directory.open(name, "read");
     try {
       const header = parseSnapshotHeader(await readStart(file, HEADER_BYTES_MAX));
-      const content: FoundSnapshot["content"] = isOneSound && !readsAll
+      const content: FoundSnapshot["content"] = hasIntactSnapshot && !readsAll
         ? "unchecked"
-        : await contentOf(file, { header, meter });
-      isOneSound ||= content === "sound";
+        : await checkContent(file, { header, meter });
+      hasIntactSnapshot ||= content === "sound";
       found.push({ name, index, header, content });
       meter?.done(name);
     } finally {
@@ -79,7 +79,7 @@ function snapshotFilesIn(names: readonly string[]): { name: string; index: LogIn
   return snapshots.sort((a, b) => b.index - a.index);
 }
 
-async function contentOf(
+async function checkContent(
   file: File,
   { header, meter }: {
     readonly header: ParsedHeader<SnapshotHeader>;

@@ -5,7 +5,7 @@ import type { StateRestorer } from "@raftkv/core/replica";
 import type { Directory, File } from "../vfs/vfs.ts";
 
 /** How many bytes of a snapshot are decoded between two pauses. That takes a few milliseconds. */
-export const LOADED_BYTES = 262_144;
+export const LOAD_SLICE_BYTES = 262_144;
 
 /**
  * Feeds the state in a snapshot file to a restorer; the caller has checked the digest. Returns the
@@ -43,6 +43,6 @@ export async function loadSnapshot(
 
 /** Reads the next slice of a snapshot into a new buffer, since a restorer may keep its slices. */
 async function readSlice(file: File, offsetBytes: number): Promise<Uint8Array> {
-  const slice = new Uint8Array(LOADED_BYTES);
+  const slice = new Uint8Array(LOAD_SLICE_BYTES);
   return slice.subarray(0, await file.readAt(offsetBytes, slice));
 }

@@ -42,7 +42,7 @@ export class SnapshotReceiver {
       const fits = offsetBytes + data.length <= meta.sizeBytes;
       if (fits && knownBytes >= 0 && knownBytes < data.length) {
         writer.write(data.subarray(knownBytes));
-        await writer.syncSometimes();
+        await writer.syncIfDue();
       }
       return writer.sizeBytes;
     } catch (error) {

@@ -63,7 +63,7 @@ export class SnapshotWriter {
    * Syncs if at least `SYNC_BYTES` are unsynced. A single sync of the whole snapshot at its end
    * would delay the syncs of the log.
    */
-  async syncSometimes(): Promise<void> {
+  async syncIfDue(): Promise<void> {
     if (this.unsyncedBytes >= SYNC_BYTES) await this.sync();
   }
 

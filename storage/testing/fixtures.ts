@@ -104,7 +104,7 @@ const CONFIGURATION: Configuration = configurationOf(
  * Returns the file with another format version and a matching checksum, as a later release would
  * write it.
  */
-export function asOfVersion(version: number, file: Uint8Array): Uint8Array {
+export function withFormatVersion(version: number, file: Uint8Array): Uint8Array {
   const later = file.slice();
   const view = new DataView(later.buffer);
   view.setUint32(8, version, true);

@@ -37,7 +37,9 @@ export const LOG_CASES: readonly StoreCase[] = [
         { ...entryOf(2, 1), kind: "configuration" as const, payload: all },
         { ...entryOf(3, 2), timeMs: 1_767_225_600_123 },
       ];
-      const { recovered } = await afterCrash(place, [batchOf(entries, hardStateOf(2, "n2"))]);
+      const { recovered } = await recoverAfterAppends(place, [
+        batchOf(entries, hardStateOf(2, "n2")),
+      ]);
       assertEquals(recovered.entries, entries);
       assertEquals(recovered.hardState, hardStateOf(2, "n2"));
     },
@@ -45,7 +47,7 @@ export const LOG_CASES: readonly StoreCase[] = [
   {
     rule: "a batch may hold a hard state alone, entries alone, or nothing",
     run: async (place) => {
-      const { recovered } = await afterCrash(place, [
+      const { recovered } = await recoverAfterAppends(place, [
         batchOf([], hardStateOf(1, "n1")),
         batchOf(entriesOf(1, { first: 1, last: 3 })),
         batchOf([]),
@@ -57,7 +59,7 @@ export const LOG_CASES: readonly StoreCase[] = [
   {
     rule: "the last hard state counts",
     run: async (place) => {
-      const { recovered } = await afterCrash(place, [
+      const { recovered } = await recoverAfterAppends(place, [
         batchOf([], hardStateOf(1, null)),
         batchOf([], hardStateOf(1, "n3")),
         batchOf([], hardStateOf(4, null)),
@@ -68,7 +70,7 @@ export const LOG_CASES: readonly StoreCase[] = [
   {
     rule: "an entry at or before the end replaces it and all that follow",
     run: async (place) => {
-      const { recovered } = await afterCrash(place, [
+      const { recovered } = await recoverAfterAppends(place, [
         batchOf(entriesOf(1, { first: 1, last: 10 })),
         batchOf(entriesOf(2, { first: 6, last: 7 })),
         batchOf(entriesOf(3, { first: 7, last: 7 })),
@@ -83,7 +85,7 @@ export const LOG_CASES: readonly StoreCase[] = [
   {
     rule: "the first entry of all can be replaced",
     run: async (place) => {
-      const { recovered } = await afterCrash(place, [
+      const { recovered } = await recoverAfterAppends(place, [
         batchOf(entriesOf(1, { first: 1, last: 2 })),
         batchOf(entriesOf(2, { first: 1, last: 1 })),
       ]);
@@ -118,23 +120,23 @@ export const LOG_CASES: readonly StoreCase[] = [
     run: async (place) => {
       const entries = entriesOf(1, { first: 1, last: 2_000 });
       const large = { ...entryOf(2_001, 1), payload: new Uint8Array(1_048_576).fill(7) };
-      const { recovered } = await afterCrash(place, [batchOf([...entries, large])]);
+      const { recovered } = await recoverAfterAppends(place, [batchOf([...entries, large])]);
       assertEquals(recovered.entries.length, 2_001);
       assertEquals(recovered.entries.at(-1), large);
     },
   },
-  refused("a gap in the log", batchOf([entryOf(5, 1)])),
-  refused("a gap in a batch", batchOf([entryOf(4, 1), entryOf(6, 1)])),
-  refused("an entry before the first", batchOf([entryOf(0, 1)])),
-  refused("an entry without a term", batchOf([entryOf(4, 0)])),
-  refused(
+  invalidBatchCase("a gap in the log", batchOf([entryOf(5, 1)])),
+  invalidBatchCase("a gap in a batch", batchOf([entryOf(4, 1), entryOf(6, 1)])),
+  invalidBatchCase("an entry before the first", batchOf([entryOf(0, 1)])),
+  invalidBatchCase("an entry without a term", batchOf([entryOf(4, 0)])),
+  invalidBatchCase(
     "an entry of an older term than the one before it",
     batchOf([entryOf(4, 2), entryOf(5, 1)]),
   ),
-  refused("a no-op that carries something", batchOf([{ ...entryOf(4, 1), kind: "noop" }])),
-  refused("a term that goes back", batchOf([], hardStateOf(1))),
-  refused("a changed vote", batchOf([], hardStateOf(2, "n2"))),
-  refused("a vote taken back", batchOf([], hardStateOf(2, null))),
+  invalidBatchCase("a no-op that carries something", batchOf([{ ...entryOf(4, 1), kind: "noop" }])),
+  invalidBatchCase("a term that goes back", batchOf([], hardStateOf(1))),
+  invalidBatchCase("a changed vote", batchOf([], hardStateOf(2, "n2"))),
+  invalidBatchCase("a vote taken back", batchOf([], hardStateOf(2, null))),
   {
     rule: "after close every call is refused",
     run: async (place) => {
@@ -148,7 +150,7 @@ export const LOG_CASES: readonly StoreCase[] = [
 ];
 
 /** Appends batch after batch, crashes, and opens again. */
-async function afterCrash(
+async function recoverAfterAppends(
   place: StorePlace,
   batches: readonly PersistBatch[],
 ): Promise<Pick<Storage, "recovered">> {
@@ -162,7 +164,7 @@ async function afterCrash(
 }
 
 /** Tests that an invalid batch is refused, after entries 1 to 3 and a vote. */
-function refused(what: string, batch: PersistBatch): StoreCase {
+function invalidBatchCase(what: string, batch: PersistBatch): StoreCase {
   return {
     rule: `${what} is refused and changes nothing`,
     run: async (place) => {

@@ -52,9 +52,9 @@ export async function createDataDirectory(
   const directory = await vfs.createDirectory(path);
   const lock = await lockDirectory(directory);
   try {
-    const [stranger] = (await directory.list()).filter((name) => name !== LOCK_NAME);
-    if (stranger !== undefined) {
-      throw new DirectoryUnusableError(path, `It is not empty: "${stranger}" is in it`);
+    const [existingName] = (await directory.list()).filter((name) => name !== LOCK_NAME);
+    if (existingName !== undefined) {
+      throw new DirectoryUnusableError(path, `It is not empty: "${existingName}" is in it`);
     }
     const meta = await writeInitialData(directory, { ...initial, entries: [], sequence: 1 });
     // The new cluster has no later state yet, so the member may serve this one without a leader.
@@ -100,7 +100,7 @@ async function writeState(
   try {
     for await (const slice of slices) {
       writer.write(slice);
-      await writer.syncSometimes();
+      await writer.syncIfDue();
     }
     return writer.finish();
   } catch (error) {

@@ -12,7 +12,7 @@ import { UnknownFormatError } from "@raftkv/core/codec";
 import { isCorrupt, type LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
 import { APPLIED_RECORD_NAME } from "../directory/applied_record.ts";
-import { INCARNATION_NAME, LOG_IS_GONE } from "../directory/incarnation.ts";
+import { INCARNATION_NAME, MISSING_LOG_REASON } from "../directory/incarnation.ts";
 import { RESERVE_NAME, UNFINISHED_RESERVE_NAME } from "../directory/reserved_space.ts";
 import { LostLogError } from "../errors.ts";
 import type { NodeIdentity } from "../identity.ts";
@@ -35,7 +35,7 @@ import { decodeRecord, type LogRecord } from "../wal/record.ts";
 import { parseSegmentHeader } from "../wal/segment.ts";
 import { type FoundSegment, segmentFilesIn } from "../wal/segment_files.ts";
 import { ScannedEntries } from "../wal/scanned_entries.ts";
-import { scanSegment, type SegmentReading } from "../wal/segment_scan.ts";
+import { scanSegment, type SegmentScanResult } from "../wal/segment_scan.ts";
 import {
   type DirectoryReport,
   type OpenForecast,
@@ -115,8 +115,8 @@ async function readStable<Seen>(
       (error: unknown) => ({ kind: "failed" as const, error }),
     );
     if (outcome.kind === "seen" && isPlausible(outcome.seen)) return outcome.seen;
-    const isCalm = before === await listingOf(directory);
-    if (!isCalm && attempt < ATTEMPTS_MAX) continue;
+    const isUnchanged = before === await listingOf(directory);
+    if (!isUnchanged && attempt < ATTEMPTS_MAX) continue;
     if (outcome.kind === "failed") throw outcome.error;
     return outcome.seen;
   }
@@ -158,7 +158,7 @@ async function inspectFiles(
   });
   const found = { segments, snapshots };
   const identity = ownerOf(found);
-  const outlook = forecast(found, { path: directory.path, identity, names });
+  const outlook = dryRunOpen(found, { path: directory.path, identity, names });
   const marked = segmentReports.map((report, at) => markRepaired(report, segments[at]!, outlook));
   const isDamaged = outlook.kind === "refused" ||
     [...marked, ...snapshotReports].some(({ condition }) => condition === "damaged");
@@ -167,7 +167,7 @@ async function inspectFiles(
     identity,
     segments: marked,
     snapshots: snapshotReports,
-    otherNames: names.filter(isOther).sort(),
+    otherNames: names.filter(isOtherFileName).sort(),
     outlook,
     isDamaged,
   };
@@ -254,21 +254,24 @@ const BLOCK_BYTES = 65_536;
  * Returns a scanned segment without the payloads of its entries, since the whole log may not fit in
  * memory.
  */
-function withoutPayloads(reading: SegmentReading): SegmentReading {
+function withoutPayloads(reading: SegmentScanResult): SegmentScanResult {
   if (reading.kind !== "scanned") return reading;
   const runs = reading.runs.map(({ previousTerm, entries }) => ({
     previousTerm,
     entries: new ScannedEntries(
-      Array.from(entries, (entry) => isCorrupt(entry) ? entry : { ...entry, payload: NOTHING }),
+      Array.from(
+        entries,
+        (entry) => isCorrupt(entry) ? entry : { ...entry, payload: EMPTY_PAYLOAD },
+      ),
     ),
   }));
-  const repairs = reading.repairs.map((entry) => ({ ...entry, payload: NOTHING }));
+  const repairs = reading.repairs.map((entry) => ({ ...entry, payload: EMPTY_PAYLOAD }));
   return { ...reading, runs, repairs };
 }
 
-const NOTHING = new Uint8Array();
+const EMPTY_PAYLOAD = new Uint8Array();
 
-function forecast(
+function dryRunOpen(
   found: FoundFiles,
   { path, identity, names }: {
     readonly path: string;
@@ -280,16 +283,16 @@ function forecast(
     // If no header is readable, the result does not depend on the identity, so use a placeholder.
     const anyone = { clusterId: "?", nodeId: "?" as NodeIdentity["nodeId"] };
     const plan = planRecovery(found, { path, identity: identity ?? anyone });
-    if (plan !== null) return forecastFrom(plan);
+    if (plan !== null) return dryRunResultOf(plan);
     if (!names.includes(INCARNATION_NAME)) return { kind: "empty" };
-    throw new LostLogError({ file: path, offsetBytes: null, reason: LOG_IS_GONE });
+    throw new LostLogError({ file: path, offsetBytes: null, reason: MISSING_LOG_REASON });
   } catch (error) {
     if (error instanceof Error) return { kind: "refused", error };
     throw error;
   }
 }
 
-function forecastFrom(plan: RecoveryPlan): OpenForecast {
+function dryRunResultOf(plan: RecoveryPlan): OpenForecast {
   const { segments, obsolete, quarantined, snapshots, replacesLog, log, hardState } = plan;
   const snapshot = snapshots[0]?.meta ?? null;
   const repairs = [
@@ -322,7 +325,7 @@ const SMALL_FILE_NAMES = [
   APPLIED_RECORD_NAME,
 ];
 
-function isOther(name: string): boolean {
+function isOtherFileName(name: string): boolean {
   if (SMALL_FILE_NAMES.includes(name)) return false;
   return UNFINISHED_NAMES.includes(name) ||
     (segmentFilesIn([name]).length === 0 && snapshotIndexOf(name) === null);

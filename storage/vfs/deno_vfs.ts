@@ -31,7 +31,7 @@ export function systemRandomBytes(count: number): Uint8Array {
  * Matches an absolute path on Unix or Windows. `node:path` is not used, because browsers load this
  * file.
  */
-const ABSOLUTE = /^(?:[/\\]|[A-Za-z]:)/;
+const ABSOLUTE_PATH = /^(?:[/\\]|[A-Za-z]:)/;
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
@@ -43,12 +43,12 @@ class DenoDirectory implements Directory {
 
   constructor(path: string) {
     this.path = path;
-    this.#location = ABSOLUTE.test(path) ? path : join(Deno.cwd(), path);
+    this.#location = ABSOLUTE_PATH.test(path) ? path : join(Deno.cwd(), path);
   }
 
   list(): Promise<readonly string[]> {
     return withUsableDirectory(this.path, () =>
-      withDescriptor(async () => {
+      retryWhileOutOfFiles(async () => {
         const names: string[] = [];
         for await (const { name, isFile } of Deno.readDir(this.#location)) {
           if (isFile) names.push(name);
@@ -58,7 +58,9 @@ class DenoDirectory implements Directory {
   }
 
   async create(name: string): Promise<File> {
-    return new DenoFile(await this.#openFile(name, { read: true, truncate: true, ...CREATING }));
+    return new DenoFile(
+      await this.#openFile(name, { read: true, truncate: true, ...CREATE_OPTIONS }),
+    );
   }
 
   async open(name: string, mode: "read" | "write"): Promise<File> {
@@ -66,11 +68,11 @@ class DenoDirectory implements Directory {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await changeName(() => Deno.rename(join(this.#location, from), join(this.#location, to)));
+    await runNameChange(() => Deno.rename(join(this.#location, from), join(this.#location, to)));
     if (Deno.build.os !== "windows") return;
     // On Windows a rename is not flushed, and a directory cannot be synced, so flush the file
     // instead.
-    await changeName(async () => {
+    await runNameChange(async () => {
       using file = await this.#openFile(to, { write: true });
       await file.sync();
     });
@@ -82,13 +84,13 @@ class DenoDirectory implements Directory {
     using file = options?.isGradual === true && Deno.build.os !== "windows"
       ? await this.#openFile(name, { write: true }).catch(() => null)
       : null;
-    await changeName(() => Deno.remove(join(this.#location, name)));
+    await runNameChange(() => Deno.remove(join(this.#location, name)));
     if (file === null) return;
     const { size, nlink } = await file.stat();
-    if (nlink !== 0 || size <= FREED_BYTES) return;
+    if (nlink !== 0 || size <= TRUNCATE_STEP_BYTES) return;
     // Make the removal durable first, so that a crash cannot leave a truncated file under the name.
     await this.sync();
-    await freeInPieces(file, size);
+    await truncateGradually(file, size);
   }
 
   async sync(): Promise<void> {
@@ -97,7 +99,7 @@ class DenoDirectory implements Directory {
 
   async tryLock(name: string): Promise<Lock | null> {
     checkCanLock(Deno.FsFile.prototype, Deno.version.deno);
-    const file = await withUsableDirectory(this.path, () => this.#openFile(name, CREATING));
+    const file = await withUsableDirectory(this.path, () => this.#openFile(name, CREATE_OPTIONS));
     if (!await file.tryLock(true)) {
       file.close();
       return null;
@@ -117,7 +119,7 @@ class DenoDirectory implements Directory {
 
   #openFile(name: string, options: Deno.OpenOptions): Promise<Deno.FsFile> {
     return withNoSpaceError(() =>
-      withDescriptor(() => Deno.open(join(this.#location, name), options))
+      retryWhileOutOfFiles(() => Deno.open(join(this.#location, name), options))
     );
   }
 }
@@ -138,9 +140,13 @@ export function unlockAndClose(file: Pick<Deno.FsFile, "unlockSync" | "close">):
  * Frees an unlinked file by truncating it in steps. Otherwise the file system would free all its
  * blocks in one transaction, for which every other sync would have to wait.
  */
-async function freeInPieces(file: Deno.FsFile, sizeBytes: number): Promise<void> {
+async function truncateGradually(file: Deno.FsFile, sizeBytes: number): Promise<void> {
   try {
-    for (let leftBytes = sizeBytes - FREED_BYTES; leftBytes > 0; leftBytes -= FREED_BYTES) {
+    for (
+      let leftBytes = sizeBytes - TRUNCATE_STEP_BYTES;
+      leftBytes > 0;
+      leftBytes -= TRUNCATE_STEP_BYTES
+    ) {
       await file.truncate(leftBytes);
       await file.syncData();
     }
@@ -150,13 +156,13 @@ async function freeInPieces(file: Deno.FsFile, sizeBytes: number): Promise<void>
   }
 }
 
-const FREED_BYTES = 4_194_304;
+const TRUNCATE_STEP_BYTES = 4_194_304;
 
-function changeName(change: () => Promise<void>): Promise<void> {
+function runNameChange(change: () => Promise<void>): Promise<void> {
   return withNoSpaceError(() => withSharingRetries(change, Deno.build.os));
 }
 
-const CREATING: Deno.OpenOptions = { write: true, create: true, mode: FILE_MODE };
+const CREATE_OPTIONS: Deno.OpenOptions = { write: true, create: true, mode: FILE_MODE };
 
 class DenoFile implements File {
   readonly #file: Deno.FsFile;
@@ -192,7 +198,7 @@ class DenoFile implements File {
         written += count;
         this.#positionBytes += count;
       } catch (error) {
-        throw refusalOf(error);
+        throw toNoSpaceError(error);
       }
     }
   }
@@ -242,7 +248,7 @@ export async function makeDurably(path: string): Promise<void> {
 export async function syncDirectory(path: string): Promise<void> {
   // Windows cannot open a directory as a file; NTFS journals names by itself.
   if (Deno.build.os === "windows") return;
-  const directory = await withDescriptor(() => Deno.open(path, { read: true }));
+  const directory = await retryWhileOutOfFiles(() => Deno.open(path, { read: true }));
   try {
     await directory.sync();
   } finally {
@@ -251,7 +257,7 @@ export async function syncDirectory(path: string): Promise<void> {
 }
 
 /** Calls `open`, and retries for some seconds while it fails because too many files are open. */
-async function withDescriptor<T>(open: () => Promise<T>): Promise<T> {
+async function retryWhileOutOfFiles<T>(open: () => Promise<T>): Promise<T> {
   for (let pauseMs = 1;; pauseMs *= 2) {
     try {
       return await open();
@@ -272,11 +278,11 @@ async function withNoSpaceError<T>(operation: () => Promise<T>): Promise<T> {
   try {
     return await operation();
   } catch (error) {
-    throw refusalOf(error);
+    throw toNoSpaceError(error);
   }
 }
 
-function refusalOf(error: unknown): unknown {
+function toNoSpaceError(error: unknown): unknown {
   return isOutOfSpace(error)
     ? new NoSpaceError("No space left on the disk", { cause: error })
     : error;
@@ -327,10 +333,10 @@ function reasonOf(error: unknown): string | null {
   }
   if (error instanceof NoSpaceError) return error.message;
   if (isOutOfSpace(error)) return "No space left on the disk";
-  return REASONS[codeOf(error) ?? ""] ?? null;
+  return REASONS_BY_ERROR_CODE[codeOf(error) ?? ""] ?? null;
 }
 
-const REASONS: Readonly<Record<string, string>> = {
+const REASONS_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   EACCES: "Permission denied",
   EPERM: "Operation not permitted",
   EROFS: "The file system is read-only",

@@ -72,7 +72,7 @@ export class MemoryInode {
    */
   crash(random: Random | null): void {
     if (random !== null) {
-      for (const change of this.#unsynced) applyByChance(this.#durable, change, random);
+      for (const change of this.#unsynced) applyKeptLostOrTorn(this.#durable, change, random);
     }
     this.#unsynced = [];
     this.#unsyncableFrom = Number.POSITIVE_INFINITY;
@@ -127,10 +127,10 @@ function applyTo(content: Content, change: Change): void {
   else content.truncate(change.sizeBytes);
 }
 
-function applyByChance(content: Content, change: Change, random: Random): void {
-  const fate = random();
-  if (fate < 1 / 3) return;
-  if (fate < 2 / 3 || change.kind === "truncate") return applyTo(content, change);
+function applyKeptLostOrTorn(content: Content, change: Change, random: Random): void {
+  const roll = random();
+  if (roll < 1 / 3) return;
+  if (roll < 2 / 3 || change.kind === "truncate") return applyTo(content, change);
   const { offsetBytes, bytes } = change;
   for (let from = 0; from < bytes.length;) {
     const toSectorEnd = SECTOR_BYTES - (offsetBytes + from) % SECTOR_BYTES;

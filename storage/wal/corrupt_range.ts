@@ -69,14 +69,14 @@ export function findGap(bytes: Uint8Array, place: SegmentPosition): Gap | null {
   if (commit === undefined) return null;
   const batchStartBytes = commit.durableBytes;
   const crossesBatches = batchStartBytes > offsetBytes;
-  const walk = walkFrom(bytes, { ...place, batchStartBytes });
+  const walk = followFrameLengths(bytes, { ...place, batchStartBytes });
   if (walk !== null && !(crossesBatches && walk.endBytes < batchStartBytes)) {
     const { endBytes, entryFrames } = walk;
     return { offsetBytes, endBytes, batchStartBytes, crossesBatches, entryFrames };
   }
   // If the gap crosses batches, the commit record of the corrupt batch is lost, so the valid frames
   // in the rest of that batch are ignored.
-  const endBytes = crossesBatches ? batchStartBytes : frameAfter(bytes, place);
+  const endBytes = crossesBatches ? batchStartBytes : nextValidFrameOffset(bytes, place);
   const isEntry = !crossesBatches && isSoleEntry(bytes, offsetBytes, endBytes);
   const entryFrames = isEntry ? 1 : null;
   return { offsetBytes, endBytes, batchStartBytes, crossesBatches, entryFrames };
@@ -120,7 +120,7 @@ export function corruptEntriesIn(
  * Follows the length fields of corrupt frames to the next valid frame, and counts the entry frames
  * on the way. Returns null if the lengths lead to no valid frame.
  */
-function walkFrom(
+function followFrameLengths(
   bytes: Uint8Array,
   { offsetBytes, salt, batchStartBytes }: SegmentPosition & { readonly batchStartBytes: number },
 ): { readonly endBytes: number; readonly entryFrames: number | null } | null {
@@ -144,7 +144,7 @@ function walkFrom(
 }
 
 /** Returns the offset of the next valid frame. There is one, because a commit follows. */
-function frameAfter(bytes: Uint8Array, { offsetBytes, salt }: SegmentPosition): number {
+function nextValidFrameOffset(bytes: Uint8Array, { offsetBytes, salt }: SegmentPosition): number {
   for (let at = offsetBytes + 1;; at++) {
     if (plausibleTypeAt(bytes, at) === null) continue;
     if (typeof readFrame(bytes, { offsetBytes: at, link: linkAt(bytes, at, salt) }) !== "string") {

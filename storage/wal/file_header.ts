@@ -73,7 +73,10 @@ export function parseFileHeader<Fields>(
       if (reader.u8() !== magic.charCodeAt(i)) return damaged(i, "File is of another kind");
     }
     const version = reader.u32();
-    if (version === 0 || versions.some((known) => known !== version && isOf(bytes, known))) {
+    if (
+      version === 0 ||
+      versions.some((known) => known !== version && checksumMatchesVersion(bytes, known))
+    ) {
       return damaged(MAGIC_BYTES, `Format version is ${version}, which the checksum contradicts`);
     }
     if (version > VERSION_MAX) return damaged(MAGIC_BYTES, `No format has the version ${version}`);
@@ -101,7 +104,7 @@ export function parseFileHeader<Fields>(
  * Whether the header's checksum would match if its version field held `version`. If so, a different
  * value in that field is corruption, not a later format.
  */
-function isOf(bytes: Uint8Array, version: number): boolean {
+function checksumMatchesVersion(bytes: Uint8Array, version: number): boolean {
   const sizeBytes = new ByteReader(bytes.subarray(SIZE_OFFSET_BYTES)).u32();
   if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) return false;
   const header = new ByteWriter(sizeBytes);

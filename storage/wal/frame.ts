@@ -136,7 +136,7 @@ export function readFrame(
  * Reads a frame in which only the stored checksum is corrupt. That is the case if the next frame is
  * valid when chained to the recomputed checksum. Otherwise returns null.
  */
-export function readFrameByNext(
+export function readFrameWithCorruptChecksum(
   bytes: Uint8Array,
   { offsetBytes, link }: { readonly offsetBytes: number; readonly link: ChainLink },
 ): Frame | null {

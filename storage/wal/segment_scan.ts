@@ -2,7 +2,13 @@
 // recovery_rules.ts decides what to do about the corruption.
 
 import type { CorruptEntry, Entry, HardState, LogPosition, Term } from "@raftkv/core/raft";
-import { type Frame, type FramePosition, readFrame, readFrameByNext, readU32 } from "./frame.ts";
+import {
+  type Frame,
+  type FramePosition,
+  readFrame,
+  readFrameWithCorruptChecksum,
+  readU32,
+} from "./frame.ts";
 import { commitsFrom, corruptEntriesIn, findGap, type Gap } from "./corrupt_range.ts";
 import { type Commit, decodeRecord, type LogRecord } from "./record.ts";
 import { ScannedEntries } from "./scanned_entries.ts";
@@ -91,13 +97,13 @@ export interface SegmentScan {
 }
 
 /** Result of scanning a segment. */
-export type SegmentReading =
+export type SegmentScanResult =
   | SegmentScan
   | { readonly kind: "newer"; readonly version: number }
   | { readonly kind: "unreadable"; readonly offsetBytes: number; readonly reason: string };
 
 /** Scans a segment. Payloads of the entries are views of `bytes`. */
-export function scanSegment(bytes: Uint8Array): SegmentReading {
+export function scanSegment(bytes: Uint8Array): SegmentScanResult {
   const header = parseSegmentHeader(bytes);
   if (header.kind === "newer") return header;
   if (header.kind === "damaged") return { ...header, kind: "unreadable" };
@@ -138,7 +144,7 @@ type BatchItem = (LogRecord & { readonly offsetBytes: number }) | {
 /**
  * A corrupt range whose lost entries are not identified yet, because the record after it is unread.
  */
-interface OpenGap {
+interface UnresolvedGap {
   readonly gap: Gap;
   readonly reason: string;
   /** Index and term of the last entry before the gap. */
@@ -170,7 +176,7 @@ class Scanner {
   #at: FramePosition;
   #batch: BatchItem[] = [];
   #batchLast: LogPosition;
-  #gap: OpenGap | null = null;
+  #gap: UnresolvedGap | null = null;
 
   constructor(bytes: Uint8Array, header: SegmentHeader, start: FramePosition) {
     this.#bytes = bytes;
@@ -186,11 +192,11 @@ class Scanner {
     while (this.#at.offsetBytes < this.#bytes.length) {
       if (this.#hasOnlyPadding()) return null;
       if (this.isSealed) return this.#skipPadding();
-      const frame = readFrame(this.#bytes, this.#place);
-      const damage = typeof frame === "string" ? this.#skip(frame) : this.#read(frame);
+      const frame = readFrame(this.#bytes, this.#nextFrame);
+      const damage = typeof frame === "string" ? this.#skipCorruptBytes(frame) : this.#read(frame);
       if (damage !== null) return damage;
     }
-    return this.#batch.length === 0 ? null : this.#tail("Batch is truncated");
+    return this.#batch.length === 0 ? null : this.#invalidTail("Batch is truncated");
   }
 
   /** Whether only zeros follow the last batch. */
@@ -206,14 +212,14 @@ class Scanner {
     const bytes = this.#bytes;
     const reason = "Unexpected data after the end of the segment";
     const [commit] = commitsFrom(bytes, { offsetBytes: this.#at.offsetBytes, salt: this.#salt });
-    const isWritten = commit !== undefined || typeof readFrame(bytes, this.#place) !== "string";
+    const isWritten = commit !== undefined || typeof readFrame(bytes, this.#nextFrame) !== "string";
     if (isWritten) return this.#corruption(reason);
     const offsetBytes = firstNonZero(bytes, this.#at.offsetBytes)!;
     this.corruptRanges.push({ offsetBytes, endBytes: bytes.length, reason, lost: [] });
     return null;
   }
 
-  get #place() {
+  get #nextFrame() {
     const { offsetBytes, checksum } = this.#at;
     return { offsetBytes, link: { salt: this.#salt, checksum } };
   }
@@ -221,7 +227,7 @@ class Scanner {
   #read(frame: Frame): Damage | null {
     const record = decodeRecord(frame);
     if (typeof record === "string") return this.#corruption(record);
-    const fault = this.#take(record);
+    const fault = this.#acceptRecord(record);
     if (fault !== null) return this.#corruption(fault);
     this.#at = { offsetBytes: frame.endBytes, checksum: frame.checksum };
     if (record.kind === "commit") this.#closeBatch();
@@ -232,14 +238,14 @@ class Scanner {
    * Checks that a record is consistent with those before it, and adds it to the current batch
    * unless it is the commit. Returns the inconsistency, or null.
    */
-  #take(record: LogRecord): string | null {
+  #acceptRecord(record: LogRecord): string | null {
     if (record.kind === "commit") {
-      return this.#resolve(record.commit.last) ?? this.#faultOf(record.commit);
+      return this.#identifyLostEntries(record.commit.last) ?? this.#checkCommit(record.commit);
     }
     if (record.kind === "entry") {
       const { entry, previousTerm } = record;
       const index = (entry.index - 1) as LogPosition["index"];
-      const fault = this.#resolve({ index, term: previousTerm });
+      const fault = this.#identifyLostEntries({ index, term: previousTerm });
       if (fault !== null) return fault;
       if (entry.index > this.#batchLast.index + 1) return "Entries are missing before this one";
       if (entry.term < previousTerm) return "Entry has an older term than the one before it";
@@ -253,7 +259,7 @@ class Scanner {
     return null;
   }
 
-  #faultOf(commit: Commit): string | null {
+  #checkCommit(commit: Commit): string | null {
     const { index, term } = commit.last;
     if (commit.durableBytes !== this.end.offsetBytes) return "Commit has the wrong offset";
     if (index !== this.#batchLast.index || term !== this.#batchLast.term) {
@@ -302,23 +308,23 @@ class Scanner {
   }
 
   /** Skips invalid bytes if a later commit proves that they were durable. */
-  #skip(reason: string): Damage | null {
+  #skipCorruptBytes(reason: string): Damage | null {
     const { offsetBytes } = this.#at;
     const gap = this.#isKnownDurable()
       ? findGap(this.#bytes, { offsetBytes, salt: this.#salt })
       : null;
-    if (gap === null) return this.#tail(reason);
-    const intact = readFrameByNext(this.#bytes, this.#place);
+    if (gap === null) return this.#invalidTail(reason);
+    const intact = readFrameWithCorruptChecksum(this.#bytes, this.#nextFrame);
     if (intact !== null) {
       const { endBytes } = intact;
       this.corruptRanges.push({ offsetBytes: endBytes - 4, endBytes, reason, lost: [] });
       return this.#read(intact);
     }
-    this.#open(gap, reason);
+    this.#beginGap(gap, reason);
     return null;
   }
 
-  #open(gap: Gap, reason: string): void {
+  #beginGap(gap: Gap, reason: string): void {
     const isWithinBatch = !gap.crossesBatches && this.#batch.length > 0;
     const isContiguous = isWithinBatch &&
       this.#batch.some(({ kind }) => kind === "entry" || kind === "lost");
@@ -346,7 +352,7 @@ class Scanner {
    * entry that the record after the gap names as its predecessor. Returns an error text if that is
    * impossible.
    */
-  #resolve(target: LogPosition): string | null {
+  #identifyLostEntries(target: LogPosition): string | null {
     const open = this.#gap;
     if (open === null) return null;
     const { gap, reason } = open;
@@ -375,7 +381,7 @@ class Scanner {
   }
 
   /** Describes invalid bytes that end the scan, and decides whether they could be a torn write. */
-  #tail(reason: string): Damage {
+  #invalidTail(reason: string): Damage {
     if (this.#gap !== null) return this.#corruption(`${reason}, and no intact record follows`);
     const { offsetBytes } = this.#at;
     // Nothing is written after a seal, and the first batch is durable before the file gets its

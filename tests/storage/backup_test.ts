@@ -24,11 +24,11 @@ import {
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { createDataDirectory } from "@raftkv/storage/create";
 import {
-  asOfVersion,
   batchOf,
   entriesOf,
   slicesOf,
   stateOf,
+  withFormatVersion,
 } from "../../storage/testing/fixtures.ts";
 
 const members = ["n1", "n2", "n3"].map((id) => ({ id: id as NodeId, url: `http://${id}:8001` }));
@@ -93,7 +93,7 @@ Deno.test("BackupReader rejects a file with the wrong magic bytes or a newer for
     BackupDamagedError,
     'Cannot read backup "b" at byte 0: File is of another kind',
   );
-  const newer = asOfVersion(9, WHOLE);
+  const newer = withFormatVersion(9, WHOLE);
   assertThrows(() => read(newer), UnsupportedFormatError, "Its format is 9");
 });
 

@@ -12,7 +12,6 @@ import {
 import { inspectDirectory } from "@raftkv/storage/inspect";
 import { MemoryStore, MemoryVfs } from "@raftkv/storage/memory";
 import {
-  asOfVersion,
   batchOf,
   entriesOf,
   entryOf,
@@ -22,6 +21,7 @@ import {
   slicesOf,
   stageAll,
   stateOf,
+  withFormatVersion,
 } from "../../storage/testing/fixtures.ts";
 import {
   append,
@@ -213,7 +213,7 @@ Deno.test("files of another node or cluster throw IdentityMismatchError, and a n
     await assertRejects(() => openStore(PATH, { ...other, vfs }), IdentityMismatchError, "n1");
   }
   for (const { name, bytes } of WHOLE.files) {
-    const later = asOfVersion(2, bytes);
+    const later = withFormatVersion(2, bytes);
     await assertRejects(() => openOn(diskWith(name, later)), UnsupportedFormatError, name);
   }
 });

@@ -5,7 +5,12 @@ import { pcg32 } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
 import { LostLogError, openStore, UnsupportedFormatError } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import { asOfVersion, batchOf, entryOf, hardStateOf } from "../../storage/testing/fixtures.ts";
+import {
+  batchOf,
+  entryOf,
+  hardStateOf,
+  withFormatVersion,
+} from "../../storage/testing/fixtures.ts";
 
 const PATH = "data";
 
@@ -67,7 +72,7 @@ Deno.test("a newer segment version throws UnsupportedFormatError and a corrupt o
   const name = segmentsOn(vfs).at(-1)!;
   const bytes = vfs.readFile(PATH, name);
   vfs.beforeOperation = ({ kind }) => assert(false, kind);
-  vfs.writeFile(PATH, { name, bytes: asOfVersion(11, bytes) });
+  vfs.writeFile(PATH, { name, bytes: withFormatVersion(11, bytes) });
   await assertRejects(() => open(vfs), UnsupportedFormatError, "11, the newest known here is 10");
   for (const version of [1, 2, 12]) {
     vfs.writeFile(PATH, { name, bytes: bytes.with(8, version) });

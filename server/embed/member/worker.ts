@@ -6,7 +6,7 @@ import { startEmbeddedNode, type StoreNode } from "@raftkv/server/embedded/inter
 import { EventLog, formatLine } from "@raftkv/server/log/internal";
 import { SETTINGS } from "../option_names.ts";
 import { readSettings, type Settings } from "../read_options.ts";
-import { CONNECT_TO_OWNER, throwWithAdvice } from "../second_opener.ts";
+import { DIRECTORY_IN_USE_ADVICE, throwWithAdvice } from "../directory_in_use.ts";
 import type { Wording } from "../wording.ts";
 import { checkSoleMember, endpointOf, memberConfigOf } from "./member_config.ts";
 import { packError, type Report, type Request, type StartRequest } from "./messages.ts";
@@ -34,7 +34,7 @@ async function run(request: StartRequest): Promise<void> {
   });
   const node = await start(settings, request).catch((error) => {
     throw settings.wording.ofError(error);
-  }).catch(throwWithAdvice(CONNECT_TO_OWNER));
+  }).catch(throwWithAdvice(DIRECTORY_IN_USE_ADVICE));
   await node.finished;
 }
 

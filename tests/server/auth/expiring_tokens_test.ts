@@ -13,7 +13,7 @@ const DAY_MS = 86_400_000;
 Deno.test("ExpiringTokens lists a token during the last tenth of its lifetime, capped at one week", () => {
   let day = 0;
   const auth = new AuthTable();
-  const credentials = { vouched: new Map(), hasRootToken: true };
+  const credentials = { builtInByHash: new Map(), hasRootToken: true };
   const guard = new Guard({ auth, leaseKeys: () => [] }, credentials, {
     dateMs: () => day * DAY_MS,
   });

@@ -6,7 +6,7 @@ import { configurationOf, type LogIndex, type NodeId, type Term } from "@raftkv/
 import type { ContentStatus } from "@raftkv/core/replica";
 import type { NodeEvent } from "@raftkv/server";
 import { listScheduled } from "@raftkv/server/backup-files";
-import type { DataNeeds } from "../../../server/backups/room.ts";
+import type { DataNeeds } from "../../../server/backups/disk_space.ts";
 import { usedBytesOf } from "@raftkv/core/internal";
 import { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import type { Disk } from "../../../server/host/host.ts";

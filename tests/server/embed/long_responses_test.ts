@@ -4,7 +4,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { BUSY_MS_MAX } from "../../../server/flow/breaks.ts";
+import { BUSY_MS_MAX } from "../../../server/flow/yield_timer.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 const PATIENT = { timeoutMs: 60_000 };

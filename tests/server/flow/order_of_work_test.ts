@@ -50,7 +50,7 @@ class Subject {
     const { copies } = machine;
     this.queue = new WriteQueue({ replica, host, copies, budgetBytes, writesMax });
     this.#requests = new ReplicaRequests((input) => this.#onInput(input), clock);
-    const guard = new Guard(machine, { vouched: new Map(), hasRootToken: false }, clock);
+    const guard = new Guard(machine, { builtInByHash: new Map(), hasRootToken: false }, clock);
     // The name of a command travels as the id of its request.
     Object.defineProperty(guard, "auth", { value: { isUsed: true } });
     this.#proposer = new Proposer({

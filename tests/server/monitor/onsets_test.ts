@@ -3,15 +3,15 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
 import { systemHost } from "../../../server/host/system_host.ts";
-import { Onsets } from "../../../server/monitor/onsets.ts";
+import { ProblemStartTimes } from "../../../server/monitor/problem_start_times.ts";
 
 const [n2, n3] = ["n2", "n3"] as [NodeId, NodeId];
 
 /** Returns the onsets of a node that started at the time 1,000, and a function that lets time pass. */
-function started(): [Onsets, (ms: number) => void] {
+function started(): [ProblemStartTimes, (ms: number) => void] {
   let nowMs = 0;
   const clock = { ...systemHost.clock, nowMs: () => nowMs, dateMs: () => 1_000 + nowMs };
-  return [new Onsets(clock), (ms) => nowMs += ms];
+  return [new ProblemStartTimes(clock), (ms) => nowMs += ms];
 }
 
 Deno.test("a peer link's down-since time is its first failure, unchanged by later failures and elections", () => {
@@ -35,7 +35,7 @@ Deno.test("the down-since time of a peer that was never reached is the node's st
   assertEquals(onsets.ofLink(n2), { timeMs: 1_000, ageMs: 10, isExact: false });
 });
 
-Deno.test("Onsets records when leader loss, full memory and a full disk began, and clears each on recovery", () => {
+Deno.test("ProblemStartTimes records when leader loss, full memory and a full disk began, and clears each on recovery", () => {
   const [onsets, pass] = started();
   const leader = { leaderId: n2, term: 1 as never };
   const memory = { usedBytes: 0, quotaBytes: 0 };

@@ -4,7 +4,7 @@ import type { Replica } from "@raftkv/core/replica";
 import { loadNodeConfig } from "@raftkv/server";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { createStoreApi } from "../../../server/node/store_api.ts";
-import { NodeParts, Standing } from "../../../server/node/node_parts.ts";
+import { KeyFactsTracker, NodeParts } from "../../../server/node/node_parts.ts";
 import { startReplicated } from "../../../server/node/start_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { connect } from "../ws_client.ts";
@@ -45,7 +45,7 @@ Deno.test("NodeParts.onCycle calls review hooks in order, at once after a change
   assertEquals(callsAt(253), "rare always state");
 });
 
-Deno.test("Standing.maybeUpdate returns true once for each change of leader, term, configuration or other field", () => {
+Deno.test("KeyFactsTracker.maybeUpdate returns true once for each change of leader, term, configuration or other field", () => {
   const node = {
     leaderId: null,
     term: 1,
@@ -58,7 +58,7 @@ Deno.test("Standing.maybeUpdate returns true once for each change of leader, ter
     clusterVersion: 1,
     storeId: null,
   };
-  const standing = new Standing();
+  const standing = new KeyFactsTracker();
   const isChanged = () => standing.maybeUpdate(node as unknown as Replica<unknown>, node);
   const changes = [
     {},

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { restMsAfter } from "@raftkv/storage/internal";
+import { sleepMsAfterWork } from "@raftkv/storage/internal";
 import { createSnapshotPause } from "../../../server/node/snapshot_pause.ts";
 import { hostWithClock } from "../../support/host.ts";
 
@@ -13,5 +13,5 @@ Deno.test("createSnapshotPause combines short slices of work into one pause size
     },
   }));
   for (const workedMs of [0.5, 0.5, 0, 0.5, 0, 3, 0.5]) await pause(workedMs);
-  assertEquals(rests, [restMsAfter(1.5), restMsAfter(3)]);
+  assertEquals(rests, [sleepMsAfterWork(1.5), sleepMsAfterWork(3)]);
 });

@@ -124,7 +124,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     row: "own 254",
     bug: "a damaged backup satisfies the schedule",
     file: "server/backups/schedule.ts",
-    anchor: "await this.#directory.verifyLatest(this.#counted);",
+    anchor: "await this.#directory.verifyLatest(this.#validBackups);",
     replacement: "",
     killer: {
       harness: "test",

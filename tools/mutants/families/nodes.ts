@@ -209,7 +209,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 217",
     bug: "a default quota that has shrunk below the store stops the writes",
-    file: "server/node/own_quota.ts",
+    file: "server/node/reported_quota.ts",
     anchor: "quotaKeeping(this.#machine.memory, this.fittingBytes)",
     replacement: "quotaKeeping(this.#machine.memory, this.fittingBytes) / 2",
     killer: nodeSeeds(["I54"], {

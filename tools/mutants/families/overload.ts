@@ -52,7 +52,7 @@ export const OVERLOAD: readonly Mutant[] = [
     row: "own 424",
     bug: "renewals wait for a commit",
     file: "server/flow/write_queue.ts",
-    anchor: "this.#renewals.forgetUnderWay();",
+    anchor: "this.#renewals.forgetInFlight();",
     replacement: "",
     killer: {
       harness: "test",

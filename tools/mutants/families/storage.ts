@@ -103,7 +103,7 @@ export const STORAGE: readonly Mutant[] = [
     bug: "a batch behind a seal passes for rot in blank room",
     file: "storage/wal/segment_scan.ts",
     anchor:
-      'const isWritten = commit !== undefined || typeof readFrame(bytes, this.#place) !== "string";',
+      'const isWritten = commit !== undefined || typeof readFrame(bytes, this.#nextFrame) !== "string";',
     replacement: "const isWritten = commit !== undefined && commit === null;",
     killer: {
       harness: "test",

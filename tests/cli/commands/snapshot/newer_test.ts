@@ -6,7 +6,7 @@ import { concatBytes } from "@raftkv/core/bytes";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { BackupReader, encodeBackup } from "@raftkv/storage/backup";
 import { checkBackup } from "../../../../cli/commands/snapshot/check_backup.ts";
-import { asOfVersion } from "../../../../storage/testing/fixtures.ts";
+import { withFormatVersion } from "../../../../storage/testing/fixtures.ts";
 import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
@@ -56,7 +56,7 @@ const NEWER = [{
 }, {
   what: "header",
   async create() {
-    const body = concatBytes([asOfVersion(9, await backupOf(STATE)), Uint8Array.of(1, 2, 3)]);
+    const body = concatBytes([withFormatVersion(9, await backupOf(STATE)), Uint8Array.of(1, 2, 3)]);
     return concatBytes([body, Uint8Array.fromHex(sha256Of(body))]);
   },
   words: "its header (format 9) and its state",

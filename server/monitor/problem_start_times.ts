@@ -20,7 +20,7 @@ interface StartTime {
  * Remembers when each current problem of a node began: a broken peer link, a lost leader, or a
  * shortage of memory or disk space.
  */
-export class Onsets {
+export class ProblemStartTimes {
   readonly #clock: Clock;
   readonly #start: StartTime;
   /**

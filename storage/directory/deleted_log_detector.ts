@@ -20,7 +20,7 @@ const COMMIT_BYTES = 28;
  * Detects that a store's log segments or its incarnation file were deleted or replaced while in
  * use.
  */
-export class FilesInPlace {
+export class DeletedLogDetector {
   readonly #directory: Directory;
   readonly #wal: Log;
   /** The file ids (see `Directory.fileId`) that the previous check found, by file name. */

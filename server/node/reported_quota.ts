@@ -14,7 +14,7 @@ type QuotaService = Pick<
   "isStopping" | "membership" | "nodeId" | "readThen" | "status"
 >;
 
-interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "store"> {
+interface ReportedQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "store"> {
   readonly machine: KvStateMachine;
 }
 
@@ -22,7 +22,7 @@ interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "
  * Decides which memory quota this node reports to its cluster. The value changes at most once, when
  * the node has caught up and knows the size of the store.
  */
-export class OwnQuota {
+export class ReportedQuota {
   /** The quota that fits the node's memory, or that the operator has set. */
   readonly fittingBytes: number;
   readonly #service: QuotaService;
@@ -30,7 +30,7 @@ export class OwnQuota {
   #bytes: number;
   #phase: "behind" | "reading" | "settled";
 
-  constructor(service: QuotaService, options: OwnQuotaOptions) {
+  constructor(service: QuotaService, options: ReportedQuotaOptions) {
     const { quotaBytes = 0, heapQuotaBytes } = options.config;
     this.#service = service;
     this.#machine = options.machine;
@@ -38,7 +38,7 @@ export class OwnQuota {
     // Until it has replayed its log or installed a snapshot, the node does not know the store's size.
     this.#bytes = heapQuotaBytes === undefined ? quotaBytes : Math.max(
       quotaBytes,
-      recordedBytes(service, options) ?? (hasVoted(service) ? heapQuotaBytes : 0),
+      recordedBytes(service, options) ?? (wasVoter(service) ? heapQuotaBytes : 0),
     );
     this.#phase = this.#bytes > quotaBytes ? "behind" : "settled";
   }
@@ -83,7 +83,7 @@ const LIMIT = { timeoutMs: 5_000 };
  */
 function recordedBytes(
   service: QuotaService,
-  { machine, store }: OwnQuotaOptions,
+  { machine, store }: ReportedQuotaOptions,
 ): number | undefined {
   const { appliedIndex } = service.status();
   let { quotas } = machine;
@@ -99,7 +99,7 @@ function recordedBytes(
  * upgrade from an early release, a restore, or the loss of its snapshot. A learner without one is
  * new, or is waiting for more memory.
  */
-function hasVoted(service: QuotaService): boolean {
+function wasVoter(service: QuotaService): boolean {
   const { learners, members } = service.membership().configuration;
   const isVoter = members.some(({ id }) => id === service.nodeId && !learners.includes(id));
   return isVoter && service.status().lastIndex > 0;

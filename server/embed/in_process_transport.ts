@@ -18,7 +18,7 @@ import type { Wording } from "./wording.ts";
 import { WriteOrder } from "./write_order.ts";
 
 /** The client options that connect a client to the node in the same process, without a socket. */
-export interface OwnTransport {
+export interface InProcessTransport {
   readonly direct: DirectChannel;
   readonly inOrder: InOrder;
   readonly alarms: Timers;
@@ -30,14 +30,14 @@ export interface OwnTransport {
  * Returns the options that connect one client handle to its embedded node. Requests use direct
  * calls; one that the node declines there is sent to its Hono app instead.
  */
-export function ownTransport(
+export function inProcessTransport(
   node: StoreNode,
   wording: Wording,
   timers: Timers = systemTimers,
-): OwnTransport {
+): InProcessTransport {
   const alarms = deferredTimers(timers);
   const order = new WriteOrder(node.api.whenProposed!, alarms);
-  const fetch = inOrderOf(order, ownFetch(node, wording));
+  const fetch = orderedFetch(order, inProcessFetch(node, wording));
   const direct = directChannel(async (request) => {
     const { idempotencyKey } = request.fields;
     const call = node.api.sendDirect!(request, { isOrdered: order.isFirst(idempotencyKey) });
@@ -45,7 +45,7 @@ export function ownTransport(
     const response = await call;
     if (response === null || typeof response.content === "string") return response;
     const { content, from } = response;
-    if (!hasAdvice(FAILURES[content.code].status)) return response;
+    if (!mayNameFlag(FAILURES[content.code].status)) return response;
     return { content: { ...content, message: wording.ofText(content.message) }, from };
   });
   return { direct, inOrder: order.inOrder, alarms, fetch, fetchOnce: fetch };
@@ -55,7 +55,7 @@ export function ownTransport(
  * Wraps `fetch` so that a write keeps its place in `order` for as long as the node works on it,
  * even though the returned promise rejects as soon as the caller aborts.
  */
-function inOrderOf(order: WriteOrder, fetch: Fetch): Fetch {
+function orderedFetch(order: WriteOrder, fetch: Fetch): Fetch {
   return (url, init) => {
     const idempotencyKey = (init.headers as Record<string, string>)["idempotency-key"];
     const { signal } = init;
@@ -74,7 +74,7 @@ function inOrderOf(order: WriteOrder, fetch: Fetch): Fetch {
  * Returns a `fetch` that calls the embedded node directly. The client has no other node to try, so
  * once this node has ended, it gets a non-retryable failure that names the cause.
  */
-function ownFetch(node: StoreNode, wording: Wording): Fetch {
+function inProcessFetch(node: StoreNode, wording: Wording): Fetch {
   let end: string | null = null;
   node.finished.then(
     () => end = "The node is closed",
@@ -87,7 +87,7 @@ function ownFetch(node: StoreNode, wording: Wording): Fetch {
       request.headers.set(name, value);
     }
     const response = await node.fetch(request);
-    if (hasAdvice(response.status)) return await reworded(response, wording);
+    if (mayNameFlag(response.status)) return await reworded(response, wording);
     return request.url.includes("/snapshot_read") ? endingOutsideSlice(response, node) : response;
   };
 }
@@ -99,11 +99,11 @@ function ownFetch(node: StoreNode, wording: Wording): Fetch {
 function endingOutsideSlice(response: Response, { api }: StoreNode): Response {
   let sizeBytes = 0;
   const delay = new TransformStream<Uint8Array, Uint8Array>({
-    transform(piece, controller) {
-      sizeBytes += piece.length;
-      controller.enqueue(piece);
+    transform(chunk, controller) {
+      sizeBytes += chunk.length;
+      controller.enqueue(chunk);
     },
-    flush: () => sizeBytes > SHORT_RESPONSE_LENGTH_MAX ? api.takeBreak!() : undefined,
+    flush: () => sizeBytes > SHORT_RESPONSE_LENGTH_MAX ? api.yieldToSockets!() : undefined,
   });
   return new Response(response.body?.pipeThrough(delay), response);
 }
@@ -119,7 +119,7 @@ function endedResponse(message: string): Response {
  * Whether an error with this status may mention a command-line flag, and so needs rewording. A
  * missing key (404) or a failed condition (412) is frequent, and mentions none.
  */
-function hasAdvice(status: number): boolean {
+function mayNameFlag(status: number): boolean {
   return status >= 400 && status !== 404 && status !== 412;
 }
 

@@ -4,7 +4,7 @@ import { DirectoryInUseError } from "@raftkv/server";
 import { rewrite } from "./wording.ts";
 
 /** The advice that is added to the error when a key-value store's directory is already open. */
-export const CONNECT_TO_OWNER =
+export const DIRECTORY_IN_USE_ADVICE =
   "Let one owner open it with `listen`, and let the others connect to it";
 
 /**
