@@ -34,5 +34,5 @@ export function invariant(
 
 /** Marks the branch of a switch that the type checker has proven unreachable. */
 export function unreachable(value: never): never {
-  throw new InvariantViolation("closed union is exhausted", value);
+  throw new InvariantViolation("a switch handles every case of its union", value);
 }

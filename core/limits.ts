@@ -113,12 +113,12 @@ export const VALUE_DEPTH_MAX = 100;
 
 invariant(
   LIMITS.keyBytesMax + LIMITS.valueBytesMax < LIMITS.requestBytesMax,
-  "any legal pair fits in one request",
+  "any legal key and value fit in one request",
 );
 invariant(LIMITS.requestBytesMax < LIMITS.commandBytesMax, "any legal request fits in one command");
 invariant(
   LIMITS.commandBytesMax < LIMITS.commitCompareBytesMax,
-  "any comparisons of single keys are few enough",
+  "comparisons of single keys cannot exceed the limit on compared bytes",
 );
 invariant(
   LIMITS.appendBytesMax + LIMITS.commandBytesMax < LIMITS.messageBytesMax,
@@ -133,7 +133,10 @@ invariant(
     LIMITS.idempotencyBytesMax,
   "the latest response is always remembered",
 );
-invariant(LIMITS.commandBytesMax < LIMITS.reserveBytes, "the reserve takes any command");
+invariant(
+  LIMITS.commandBytesMax < LIMITS.reserveBytes,
+  "any command fits in the reserved disk space",
+);
 invariant(
   LIMITS.commandBytesMax +
       (LIMITS.commitComparesMax + LIMITS.commitOperationsMax) * (LIMITS.keyBytesMax + 1) <

@@ -69,7 +69,9 @@ export function parseFrame(frame: Uint8Array): ParsedFrame {
 }
 
 function parseMessage(frame: Uint8Array): ParsedFrame {
-  if (frame.length < HEADER_BYTES) return malformed(`Message has ${frame.length} bytes in all`);
+  if (frame.length < HEADER_BYTES) {
+    return malformed(`Message frame has ${frame.length} bytes, fewer than its header`);
+  }
   const checksum = (frame[1]! << 24 | frame[2]! << 16 | frame[3]! << 8 | frame[4]!) >>> 0;
   const message = frame.subarray(HEADER_BYTES);
   const isWhole = crc32(message) === checksum;

@@ -141,7 +141,7 @@ export class SocketMesh implements Mesh {
 
   /** Introduces the node to others from now on, and accepts their introductions. */
   startIntroductions(rounds: IntroductionRounds): void {
-    invariant(this.#introducer === null, "introductions start once");
+    invariant(this.#introducer === null, "peer discovery starts only once");
     if (this.#closing !== null) return;
     this.#introducer = new Introducer(this.#context, rounds, ({ peer, incarnation, url }) => {
       const link = this.#links.get(peer);

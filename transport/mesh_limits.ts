@@ -39,5 +39,5 @@ export const MESH_LIMITS: MeshLimits = {
 
 invariant(
   MESH_LIMITS.sendBufferBytesMax > LIMITS.messageBytesMax,
-  "an empty send buffer takes any message",
+  "any message fits in an empty send buffer",
 );

@@ -47,7 +47,7 @@ interface Failure {
   readonly isCrossing?: boolean;
 }
 
-const NOT_DIALED = "This node must dial the peer at its URL";
+const NOT_DIALED = "Closed the link, since this node must dial the peer at its configured URL";
 
 /** The most failures that are reported in one outage. */
 const REPORTS_MAX = 16;
@@ -171,7 +171,7 @@ export class PeerLink {
     if (this.isUp || this.#peer.mustBeDialed === true) return;
     this.#foundUrl = url;
     const isAstray = this.#phase === "dialing" && !this.#wasFound && this.#dialedUrl !== url;
-    if (isAstray) this.#fail(`Peer answers at ${url}`);
+    if (isAstray) this.#fail(`Gave up this attempt, since the peer was found at ${url}`);
   }
 
   get #dials(): boolean {
@@ -324,7 +324,7 @@ export class PeerLink {
       case "refused_peer":
         return this.#fail(`Refused the peer: ${result.refusal}`, true);
       case "violated":
-        return this.#fail(`Peer broke the handshake: ${result.reason}`, true);
+        return this.#fail(`Peer violated the handshake protocol: ${result.reason}`, true);
       default:
         return unreachable(result);
     }

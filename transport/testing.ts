@@ -176,7 +176,10 @@ function messageRules(rule: Rule): void {
     message.fill(0);
     await b.log.until("the message", () => b.log.messages.length === 1);
     const received = b.log.messages[0]?.message ?? new Uint8Array();
-    invariant(bytesEqual(received, pattern(100)), "later changes do not show");
+    invariant(
+      bytesEqual(received, pattern(100)),
+      "changing a buffer after sending does not alter the message",
+    );
     await closeAll(a, b);
   });
 
@@ -199,8 +202,8 @@ function linkRules(rule: Rule): void {
     const [a, b] = await pair(network);
     invariant(a.log.changes.join() === "up b", "one end reports the link");
     invariant(b.log.changes.join() === "up a", "the other end reports the link");
-    invariant(!a.transport.isUp(C), "a stranger is not up");
-    invariant(!a.transport.send(C, numbered(1)), "a message to a stranger is dropped");
+    invariant(!a.transport.isUp(C), "an unknown peer is not up");
+    invariant(!a.transport.send(C, numbered(1)), "a message to an unknown peer is dropped");
     await closeAll(a, b);
   });
 
@@ -236,7 +239,7 @@ function membershipRules(rule: Rule): void {
       a.transport.setPeers([b.member]);
       await a.log.until("a refusal", () => a.log.changes.join().includes("not_a_member"));
       invariant(!a.transport.isUp(B), "a refused link is not up");
-      invariant(b.log.changes.length === 0, "a stranger is not reported");
+      invariant(b.log.changes.length === 0, "an unknown peer is not reported");
       b.transport.setPeers([a.member]);
       await a.log.until("up", () => a.log.count("up b") === 1);
       await closeAll(a, b);
@@ -250,7 +253,10 @@ function membershipRules(rule: Rule): void {
       a.transport.setPeers([]);
       invariant(!a.transport.isUp(B), "a removed peer is not up");
       await b.log.until("down at b", () => b.log.count("down a") === 1);
-      invariant(a.log.changes.join() === "up b", "the host is not told what it did itself");
+      invariant(
+        a.log.changes.join() === "up b",
+        "a node gets no event for a peer that it removed itself",
+      );
       a.transport.setPeers([b.member]);
       await a.log.until("up at a", () => a.log.count("up b") === 2);
       await b.log.until("up at b", () => b.log.count("up a") === 2);
@@ -282,7 +288,10 @@ function closingRules(rule: Rule): void {
     invariant(!a.transport.send(B, numbered(3)), "a closed transport sends nothing");
     await a.transport.close();
     await b.transport.close();
-    invariant(a.log.messages.length + a.log.changes.length === heard, "nothing more is heard");
+    invariant(
+      a.log.messages.length + a.log.changes.length === heard,
+      "a closed transport reports no further events",
+    );
   });
 
   rule("one node's links do not depend on each other", async (network) => {

@@ -63,8 +63,14 @@ export class ForwardedRequests<Body> {
     { origin, body }: Pick<ForwardedRequest<Body>, "origin" | "body">,
     { to, term, atMs }: Pick<ForwardedRequest<Body>, "to" | "term" | "atMs">,
   ): ForwardedRequest<Body> {
-    invariant(term >= this.#appliedTerm, "a request names no term that the log has left");
-    invariant(!this.isUndecidedBefore(term), "the requests of one term are decided at a time");
+    invariant(
+      term >= this.#appliedTerm,
+      "a request is not forwarded for a term before the applied term",
+    );
+    invariant(
+      !this.isUndecidedBefore(term),
+      "no request is forwarded while those of an earlier term are undecided",
+    );
     const requestId = ++this.#lastRequestId;
     if (term > this.#latest.term) this.#latest = { term, firstRequestId: requestId };
     const request = { origin, body, requestId, to, term, atMs, doubt: null };

@@ -145,7 +145,7 @@ export class Snapshots {
 
   #compact(through: LogIndex): void {
     const covered = this.#newest?.last.index ?? INDEX_ZERO;
-    invariant(through <= covered, "the log is deleted only behind a stored snapshot");
+    invariant(through <= covered, "only log entries that a stored snapshot covers are deleted");
     this.#output.addTask({ kind: "compact", through });
   }
 

@@ -94,7 +94,9 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
     const member = ownMember(request, response);
     if (member !== null) {
       // An uncommitted change can still be undone, and with it the node's id.
-      return response.committed ? joinedAs(member, list) : "Another change is not finished";
+      return response.committed
+        ? joinedAs(member, list)
+        : "A membership change is not committed yet";
     }
     const body = replaces === null
       ? { add: [{ url: own }] }
@@ -214,9 +216,9 @@ function leadersAmong(results: ReadonlyMap<Member, MembersResult>) {
 function whyWaiting(result: MembersResult): string {
   if (result.kind === "responded") return explainOtherCluster(result.response);
   const isDenied = result.kind === "refused" && result.error.code === "unauthenticated";
-  if (isDenied) return `It refuses this node, which ${NEEDS_CREDENTIALS}`;
+  if (isDenied) return `That member refuses this node, which ${NEEDS_CREDENTIALS}`;
   const reason = result.kind === "refused" ? result.error.message : result.reason;
-  return `It may have the cluster's data, so a new cluster needs its answer: ${reason}`;
+  return `It may have the cluster's data, so no new cluster is bootstrapped until it responds: ${reason}`;
 }
 
 /**
@@ -239,7 +241,7 @@ async function askToHeal(
     result = await askMembers(memberUrl, { ...asking, body: { heal } });
   }
   if (result.kind === "refused" && result.error.code === "invalid_body") {
-    return `Its release may be too old for --heal: ${result.error.message}`;
+    return `That member's release may be too old for --heal: ${result.error.message}`;
   }
   if (result.kind === "refused" && result.error.code === "voters_unreachable") {
     return result.error.message;
@@ -278,7 +280,7 @@ export async function findMembers(
     if (verdict.reason === "member") return list.members;
     if (verdict.reason === "other_store") {
       const problem =
-        `It belongs to cluster ${list.clusterId}, and the data directory to ${clusterId}`;
+        `That node belongs to cluster ${list.clusterId}, but this node's data directory to ${clusterId}`;
       onEvent({ kind: "joining", url, problem });
       // No later attempt could report it.
       onEvent({ kind: "join_stalled", url, problem });
@@ -321,8 +323,9 @@ async function warnOfUnreachable({ members }: MemberList, request: JoinRequest):
     const result = await askMembers(url, { ...request, timeoutMs: FIND_MS, isStale: true });
     if ("from" in result && (result.from ?? id) === id) return;
     const cause = "from" in result ? `${result.from} responds there` : result.reason;
-    const reason = `Its advertised URL ${url} does not lead to it from here (${cause}). If it ` +
-      "runs, check its --advertise and the firewall";
+    const reason =
+      `That member cannot be reached from here at its advertised URL ${url} (${cause}). ` +
+      "If it is running, check its --advertise and the firewall";
     request.onEvent({ kind: "peer_down", peer: id, reason });
   }));
 }
@@ -381,10 +384,11 @@ function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): strin
 const NEEDS_CREDENTIALS = "needs the cluster secret and, with TLS, a certificate from the " +
   "cluster's CA: Check that it has the same secret as the members (RAFTKV_SECRET or --secret-file)";
 
-const NO_QUORUM = "It has the cluster's data, but no majority. Start the members that have their " +
-  `data. If a majority has lost it, stop that node and run ${RECOVER} on its directory; this ` +
-  `node then joins by itself. ${RECOVERY_RULE}`;
-const REMOVED_AGAIN = "The cluster has removed the new member again";
+const NO_QUORUM =
+  "It has the cluster's data, but cannot reach a majority. Start the members that " +
+  `have their data. If a majority has lost its data, stop that node and run ${RECOVER} on its ` +
+  `directory; this node then joins automatically. ${RECOVERY_RULE}`;
+const REMOVED_AGAIN = "The cluster added this node as a member, but has already removed it again";
 
 const REQUEST_MS = 5_000;
 const SURVEY_MS = 2_000;

@@ -18,7 +18,8 @@ const FOUND_IT = "If no cluster exists yet, start one node without --join, on a 
 export const WAITS_TOO = `It is waiting to join, too. ${FOUND_IT}`;
 
 /** The problem at a URL that leads to the node itself. */
-export const OWN_URL = `It is this node, so --join must name another. ${FOUND_IT}`;
+export const OWN_URL =
+  `The URL leads to this node itself, but --join must name another node. ${FOUND_IT}`;
 
 /** The node that joins. */
 export interface JoinReporterOptions {

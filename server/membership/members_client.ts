@@ -83,9 +83,17 @@ export async function askMembers(url: string, request: MembersRequest): Promise<
   const response = await send(url, request, { authorization });
   if ("reason" in response) return { kind: "silent", reason: response.reason };
   const { headers, text } = response;
-  if (headers.has(STARTING_HEADERS.empty)) return { kind: "empty", reason: "It has no data" };
+  if (headers.has(STARTING_HEADERS.empty)) {
+    return { kind: "empty", reason: "The node at this URL has no data directory yet" };
+  }
   const clusterId = headers.get(STARTING_HEADERS.keepsData);
-  if (clusterId !== null) return { kind: "keeps_data", clusterId, reason: "It cannot start" };
+  if (clusterId !== null) {
+    return {
+      kind: "keeps_data",
+      clusterId,
+      reason: "The node at this URL has data, but cannot start",
+    };
+  }
   return parseResult(text, headers);
 }
 
@@ -131,7 +139,7 @@ async function send(
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof UnansweredLookupError) return { reason: error.message };
-    if (timeout.signal.aborted) return { reason: "It does not respond" };
+    if (timeout.signal.aborted) return { reason: "The node at this URL did not respond in time" };
     // The cause says what is wrong with a connection or a certificate.
     const cause = error instanceof Error ? error.cause ?? error : error;
     const text = cause instanceof Error ? cause.message : String(cause);

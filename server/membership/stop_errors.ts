@@ -37,8 +37,8 @@ export class RunsTwiceError extends Error {
    */
   constructor(nodeId: NodeId, found: string) {
     super(
-      `Cannot run as ${nodeId}: ${found} an earlier process of ${nodeId}. This one has a copy of its ` +
-        "directory: start it as a new member with an empty one",
+      `Cannot run as ${nodeId}: ${found} an earlier process of ${nodeId}. This process runs on a copy ` +
+        "of that one's data directory: start it as a new member with an empty directory",
     );
   }
 }
@@ -97,8 +97,8 @@ export function errorOf({ action, reason }: Stop, self: Member): unknown {
       const { member, own: { clusterId, listed } } = reason;
       return new ConfigError(
         "--cluster",
-        `${member.id} at ${member.url} is of cluster ${listed.clusterId}, but the data of this ` +
-          `node is of ${clusterId}: Correct the list, and keep this directory. ${LIST_ONLY_FOUNDS}`,
+        `${member.id} at ${member.url} belongs to cluster ${listed.clusterId}, but this node's data ` +
+          `belongs to ${clusterId}: Correct the list, and keep this directory. ${LIST_ONLY_FOUNDS}`,
       );
     }
     default:
@@ -139,8 +139,8 @@ export function explainFence(
         `Start ${id} on the newer directory if that exists. Otherwise replace the node, with an ` +
         `empty directory: ${replace}. If no other member has its data, run ${RECOVER} on this one`;
     case "outvoted":
-      return "A majority had other contents. Keep this directory, which may hold the last good " +
-        "copy, and test the host's memory. Then replace the node, with an empty directory: " +
+      return "Its data differed from that of a majority of the voters. Keep this directory, which may " +
+        "hold the last good copy, and test the host's memory. Then replace the node, with an empty directory: " +
         `${replace}. If the majority is wrong, stop it and run ${RECOVER} on this directory`;
     default:
       return unreachable(reason);
@@ -153,7 +153,7 @@ function explainYielding(
 ): string {
   const { id } = self;
   const ownStore = describeStore(own, own.configuration.members);
-  return "There are two stores, and it cannot tell which one you want. This directory has " +
+  return "There are two stores, and this node cannot tell which one you want. This directory has " +
     `${ownStore}. ${witness} knows ${id} by another data directory, and has a quorum in ` +
     `${describeStore(other, other.members)}. To keep this store, stop the nodes of the other, ` +
     `run ${RECOVER} on this directory, and start ${id}. ${RECOVERY_RULE}. ` +
@@ -184,7 +184,7 @@ export function explainOtherCluster({ clusterId }: { readonly clusterId: string 
 
 /** The advice to a node with data whose list would found another cluster. */
 export const LIST_ONLY_FOUNDS =
-  "A list only founds a cluster: to add members, start this node without it, and the " +
+  "--cluster only bootstraps a new cluster: to add members, start this node without it, and the " +
   "others with --join on empty directories";
 
 const REMOVED = "It was removed, or replaced. To add it again, start it with --join and an empty " +

@@ -15,8 +15,8 @@ export type Role =
 /** Returns the reason why no issuer could make a peer's own certificate count, or null. */
 export function faultOfForm({ version, hasUniqueIds }: Certificate): string | null {
   // The runtime does not ask for the proof of the key of a certificate that it cannot read.
-  if (version !== 3) return `It is of X.509 version ${version}; issue one of version 3`;
-  return hasUniqueIds ? "It has the unique identifiers of X.509 version 2" : null;
+  if (version !== 3) return `The certificate is X.509 version ${version}; issue one of version 3`;
+  return hasUniqueIds ? "The certificate has the unique identifiers of X.509 version 2" : null;
 }
 
 /** Returns the reason why a path does not identify the role at a time, or null. */
@@ -44,7 +44,7 @@ export function isCurrent({ startsMs, expiresMs }: Certificate, nowMs: number): 
 }
 
 /** The reason to refuse a CA's certificate as that of a peer. */
-export const IS_AUTHORITY = "It is that of a CA; issue one with basicConstraints=CA:FALSE";
+export const IS_AUTHORITY = "It is a CA certificate; issue one with basicConstraints=CA:FALSE";
 
 function faultOfIssuers([leaf, ...issuers]: Path): string | null {
   for (const [at, issuer] of issuers.entries()) {
@@ -108,7 +108,7 @@ function faultOfExtensions(path: Path): string | null {
   return `${
     wrong === path[0] ? "It" : `Its CA "${wrong.subject.text}"`
   } has a critical extension ` +
-    "that nodes do not support; issue one where that is not critical";
+    "that nodes do not support; issue a certificate in which that extension is not critical";
 }
 
 function timeOf(atMs: number): string {

@@ -53,7 +53,9 @@ export class PathSearch {
 
   /** Returns the reason why there was no path. */
   explain(): string {
-    if (this.#isCut) return "Its chain is too long, or has too many certificates of one name";
+    if (this.#isCut) {
+      return "Its chain is too long, or has too many certificates with the same subject";
+    }
     if (this.#isUnsupported) {
       return "Its chain has a weak or unknown signature, such as SHA-1 or RSA below 2,048 bits";
     }
@@ -69,8 +71,8 @@ export class PathSearch {
       return `Its CA "${text}" has the name of a known CA, but in another encoding or with other ` +
         "attributes; issue the certificate again with that CA";
     }
-    return `Its CA "${text}" is neither in the CA file nor, as an intermediate one, after the ` +
-      "certificate";
+    return `Its CA "${text}" is neither in the CA file nor among the intermediate CAs that follow ` +
+      "the certificate";
   }
 
   /** Returns the certificates with the name of the issuer, first those with the id of its key. */

@@ -71,12 +71,14 @@ export class Trust {
     try {
       return this.#judge(chain(), role, nowMs);
     } catch (error) {
-      return { kind: "refused", reason: `Its check has failed: ${error}` };
+      return { kind: "refused", reason: `The certificate check threw an error: ${error}` };
     }
   }
 
   #judge(chain: readonly Uint8Array[], role: Role, nowMs: number): TrustDecision {
-    if (chain.length === 0) return { kind: "refused", reason: "Send one of X.509 version 3" };
+    if (chain.length === 0) {
+      return { kind: "refused", reason: "Send a certificate of X.509 version 3" };
+    }
     const key = digestOf(chain, role);
     let known = this.#accepted.get(key);
     this.#accepted.delete(key);

@@ -166,7 +166,7 @@ basicConstraints=critical,CA:FALSE\\ncrlDistributionPoints=critical,URI:http://l
     assertMatch(faultOf("server"), /lacks client authentication/);
     assertEquals(chainOf("server").faultFor({ ...MEMBER, isClient: false }, Date.now()), null);
     assertMatch(faultOf("nameless"), /no host among/);
-    assertMatch(faultOf("authority"), /that of a CA/);
+    assertMatch(faultOf("authority"), /is a CA certificate/);
     assertMatch(faultOf("critical"), /critical extension/);
     assertEquals(faultOf("usual"), "null");
 

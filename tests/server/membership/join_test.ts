@@ -339,5 +339,9 @@ Deno.test("a joining node warns of a member whose advertised URL it cannot reach
   await site.startAt("b", { join: site.url("a") });
   const warning = site.events.find(({ kind }) => kind === "peer_down");
   assert(warning?.kind === "peer_down" && warning.peer === first.nodeId);
-  assert(warning.reason.startsWith(`Its advertised URL ${site.url("vacant")} does not lead to it`));
+  assert(
+    warning.reason.startsWith(
+      `That member cannot be reached from here at its advertised URL ${site.url("vacant")} (`,
+    ),
+  );
 });

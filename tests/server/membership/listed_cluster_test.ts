@@ -92,7 +92,7 @@ Deno.test(
     await site.startMember("n2");
     await site.startMember("n3");
     const { message } = await assertRejects(() => finished, ConfigError);
-    assert(message.includes("is of cluster"), message);
+    assert(message.includes("belongs to cluster"), message);
   },
 );
 

@@ -242,5 +242,8 @@ Deno.test("a node whose --join names only itself warns of that", () =>
     assert(await site.world.until(() => warnings.length > 0, 10_000));
     await site.world.sleep(QUIET_MS);
     assertEquals(warnings.length, 1);
-    assertMatch(warnings[0]!, /It is this node, .* start one node without --join/);
+    assertMatch(
+      warnings[0]!,
+      /The URL leads to this node itself, .* start one node without --join/,
+    );
   }, {}));

@@ -72,7 +72,7 @@ Deno.test("Trust.judge rejects the peer if reading its certificate chain throws"
   };
   assertEquals(new Trust(ca.cert).judge({ chain, role: { kind: "client" } }, Date.now()), {
     kind: "refused",
-    reason: "Its check has failed: Error: gone",
+    reason: "The certificate check threw an error: Error: gone",
   });
 });
 

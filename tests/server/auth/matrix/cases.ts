@@ -80,7 +80,7 @@ const PATHS: Record<string, Case> = {
   "a self-signed peer in the file": ok([peer(LEAF)]),
   "a self-signed CA as the peer": ok([peer(AUTHORITY)], { fetch: false }),
   "another self-signed peer": no([peer(LEAF)], /not match/, { isTwinTrusted: true }),
-  "an issued CA as the peer": no([{}, peer(AUTHORITY)], /that of a CA/, STRICTER),
+  "an issued CA as the peer": no([{}, peer(AUTHORITY)], /is a CA certificate/, STRICTER),
   "issued by a peer": no([{}, { extensions: LEAF }, {}], /"CN=ca1" is not a CA/),
   "issued by a peer in the file": no([{ extensions: LEAF }, {}], /not a CA/, LENIENT_FETCH),
   "an intermediate CA with only a key usage": no(
