@@ -1,20 +1,27 @@
-// The store that an HTTP request is meant for, as a media range in `Accept`. Earlier releases refuse
-// an unknown query parameter, and their CORS rules an unknown header, but they ignore this.
+// A client names the store that an HTTP request is meant for in a media range of the `Accept`
+// header. Earlier releases ignore that, whereas they would refuse an unknown query parameter, and
+// their CORS rules an unknown header.
 
 import type { StoreIdentity } from "./relation.ts";
 
 const MEDIA_TYPE = "application/vnd.raftkv";
 
-/** Returns the media range that names a store; null if nothing is known of it. */
+/**
+ * Returns the `Accept` media range that names a store by its cluster id and store id, or null if it
+ * has neither.
+ */
 export function encodeAcceptedStore({ clusterId, storeId }: StoreIdentity): string | null {
-  // An id that is no token of HTTP is left out.
+  // An id that is not a valid HTTP token is left out.
   const parameterOf = (name: string, id: string | null | undefined) =>
     /^[\w.-]+$/.test(id ?? "") ? `;${name}=${id}` : "";
   const parameters = parameterOf("cluster", clusterId) + parameterOf("store", storeId);
   return parameters === "" ? null : MEDIA_TYPE + parameters;
 }
 
-/** Returns the store that an `Accept` header names; it has no ids if the header names none. */
+/**
+ * Returns the cluster id and store id in an `Accept` header. Ids that the header lacks are
+ * undefined.
+ */
 export function decodeAcceptedStore(accept: string): StoreIdentity {
   const start = accept.indexOf(MEDIA_TYPE);
   if (start < 0) return {};

@@ -1,22 +1,26 @@
-// Decides whose backups a command may read when the operator has named no store. Neither times nor
-// revisions show which of two stores is the real one.
+// A backup directory can hold the backups of several stores. This file decides which of them a
+// restore or rollback reads when the operator has not named a store. It does not guess: neither
+// times nor revisions show which of two stores is the real one.
 
 import { type BackedUpStore, existsSinceMs } from "./backups.ts";
 import { compareStores, type StoreIdentity } from "./relation.ts";
 
-/** A backup, as far as it identifies a store. */
+/** The fields of a backup that identify its store. */
 interface Backup extends StoreIdentity {
   readonly storeId: string | null;
   readonly revision: number;
 }
 
-/** The backups that a directory has under one name of a store. */
+/** The backups in a directory that are listed under the same store name. */
 interface Store {
   readonly backups: readonly Backup[];
   readonly latest: Backup;
 }
 
-/** Whether a backup is of a store, or of its cluster from a time without the id of a store. */
+/**
+ * Whether `backup` may belong to `store`: it has the same store id, or it was taken before stores
+ * had ids and does not name a different cluster.
+ */
 export function mayBeBackupOf(
   store: StoreIdentity,
   backup: Pick<Backup, "clusterId" | "storeId">,
@@ -25,14 +29,18 @@ export function mayBeBackupOf(
   return relation === "same" || (relation === "unknown" && backup.storeId === null);
 }
 
-/** Returns the store to restore; null if the operator must choose. */
+/**
+ * Returns the store to restore if the directory has backups of exactly one. Otherwise returns null,
+ * and the operator must choose.
+ */
 export function storeToRestore<S extends Store>(stores: readonly S[]): S | null {
   return onlyOf(stores);
 }
 
 /**
- * Returns the parts of the history that a rollback reads, the oldest first: that of the running store,
- * or else the only one. Returns none if the operator must choose.
+ * Returns the groups of backups that a rollback reads, oldest first. These are the running store's
+ * or, if it has none, all of them provided that they form a single history. Returns an empty list
+ * if the operator must choose.
  */
 export function storesToRollBackFrom<S extends Store>(
   stores: readonly S[],
@@ -42,7 +50,11 @@ export function storesToRollBackFrom<S extends Store>(
   return own.length > 0 ? own : onlyHistoryOf(stores);
 }
 
-/** Returns the only history that had ended when `own` began, as before a restore; else none. */
+/**
+ * Returns the backups of the store that preceded `own`, such as the store before a restore. Only
+ * stores whose backups were all taken before `own` began count. Returns an empty list unless those
+ * form a single history.
+ */
 export function predecessorOf<S extends Store & BackedUpStore>(
   own: readonly S[],
   stores: readonly S[],
@@ -59,7 +71,11 @@ function onlyHistoryOf<S extends Store>(stores: readonly S[]): readonly S[] {
     .find(({ length }) => length === stores.length) ?? [];
 }
 
-/** Returns the backups of a store from before it had an id and those with it, where each is unambiguous. */
+/**
+ * Returns the groups of backups that form the history of `store`: the one from before it had a
+ * store id, then the one with its id. The first is left out if it is ambiguous or if the revisions
+ * fell after it. Returns an empty list if several groups with ids match.
+ */
 function historyOf<S extends Store>(store: StoreIdentity, stores: readonly S[]): readonly S[] {
   const possible = stores.filter(({ latest }) => mayBeBackupOf(store, latest));
   const withId = possible.filter(({ latest }) => latest.storeId !== null);

@@ -1,23 +1,24 @@
-// Decides what the backups in a node's directory are to its store, and so which it may delete.
+// Classifies the backups in a node's backup directory: they may belong to the running store, to a
+// store that was lost, or to an unrelated one. That determines which of them the node may delete.
 
 import { type CommittedPoint, compareHistories } from "./history.ts";
 import { areTwoClusters, compareIds, type Relation } from "./relation.ts";
 
-/** A backup, as its name and its header describe it. */
+/** A backup, as described by its file name and its header. */
 export interface NamedBackup {
   readonly clusterId: string;
   readonly storeId: string | null;
   readonly takenAtMs: number;
   readonly revision: number;
-  /** The time since which its store exists, by the record of the log. */
+  /** When the backup's store began, according to the log history in the backup's header. */
   readonly sinceMs?: number;
 }
 
-/** The backups of one store in a directory, and the record of its beginning. */
+/** The backups of one store in a directory, and when that store began. */
 export interface BackedUpStore {
-  /** The one with the latest data comes last. */
+  /** The store's backups. The one with the latest data comes last. */
   readonly backups: readonly NamedBackup[];
-  /** The time since which its log records that it exists; undefined before cluster version 9. */
+  /** When the store began, according to its log history. Undefined before cluster version 9. */
   readonly sinceMs?: number | undefined;
 }
 
@@ -25,23 +26,25 @@ export interface BackedUpStore {
 export interface RunningStore extends BackedUpStore {
   readonly clusterId: string;
   readonly revision: number;
-  /** Whether it was restored or recovered. Otherwise it began empty. */
+  /** True if the store was created by a restore or a recovery, and false if it began empty. */
   readonly isRestored: boolean;
 }
 
 /** The revision of a store to which nothing was written. */
 const EMPTY_REVISION = 1;
 
-/** Whether a backup has the id of a store. */
+/** Whether the backup carries the store id `storeId`. False if either id is missing. */
 export function namesStore(backup: NamedBackup, storeId: string | null): boolean {
   return compareIds(backup.storeId, storeId) === "same";
 }
 
 /**
- * Returns whether a store continues one of its backups (`same`), or has lost that history (`other`).
+ * Compares a store with one of its own backups. Returns `same` if the store's history includes the
+ * backup, `other` if the store has lost or contradicts the backup's history, and else `unknown`.
  *
- * @param backup Its `point` is undefined if the header is damaged.
- * @param store Its state after a linearizable read that began when the backup existed.
+ * @param backup Its `point` is undefined if the header is corrupt.
+ * @param store The store's state after a linearizable read that began when the backup already
+ *   existed.
  */
 export function compareWithBackup(
   store: { readonly point: CommittedPoint; readonly revision: number },
@@ -55,15 +58,21 @@ export function compareWithBackup(
   return backup.revision > store.revision ? "other" : "unknown";
 }
 
-/** Whether a backup proves that the store of one without an id was lost: revisions never fall. */
+/**
+ * Whether `later` proves that the store of `earlier`, a backup without a store id, was lost. It
+ * does if it is a newer backup of the same cluster with a lower revision, since the revision of a
+ * store never decreases.
+ */
 export function provesStoreLost(later: NamedBackup, earlier: NamedBackup): boolean {
   return earlier.storeId === null && !areTwoClusters(later, earlier) &&
     later.takenAtMs >= earlier.takenAtMs && later.revision < earlier.revision;
 }
 
 /**
- * Returns `lost` if the running store began empty in the place of another, and `uncertain` if the two may
- * be one.
+ * Classifies a store whose backups share a directory with those of the running store.
+ * - `lost`: the running store began empty and took its place.
+ * - `uncertain`: it may be the running store itself, from before that had a store id.
+ * - `other`: any other store.
  *
  * @param options `others` are all backups in the directory that are not certainly the running store's.
  */
@@ -87,7 +96,10 @@ export function kindOfStore(
   return isReplaced ? "lost" : "other";
 }
 
-/** Whether a store came after another with data, and does not continue it. */
+/**
+ * Whether `store` began after `earlier`, which had data, and started over instead of continuing its
+ * history.
+ */
 export function beganAnewAfter(store: BackedUpStore, earlier: BackedUpStore): boolean {
   const first = store.backups[0]!;
   const latest = earlier.backups.at(-1)!;
@@ -101,7 +113,10 @@ export function beganAnewAfter(store: BackedUpStore, earlier: BackedUpStore): bo
   return cameAfter && (first.revision < latest.revision || hasOtherId);
 }
 
-/** Returns the earliest time at which a store is known to exist. An upgraded one is older than its record. */
+/**
+ * Returns the earliest time at which a store is known to have existed. The backups count too, since
+ * a store that was upgraded is older than the `sinceMs` in its log history.
+ */
 export function existsSinceMs({ sinceMs = Infinity, backups }: BackedUpStore): number {
   return backups.reduce((least, each) => Math.min(least, each.sinceMs ?? each.takenAtMs), sinceMs);
 }

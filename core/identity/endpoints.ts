@@ -1,4 +1,4 @@
-// Decides which store a client uses, and which of several nodes belong together.
+// Decides when a client switches to another store, and which nodes belong to the same store.
 
 import { areTwoClusters, compareStores, type StoreIdentity } from "./relation.ts";
 import { isRestored } from "./roster.ts";
@@ -8,26 +8,30 @@ export function isOtherStore(a: StoreIdentity, b: StoreIdentity): boolean {
   return compareStores(a, b) === "other";
 }
 
-/** Names a store by the id that tells it from another one. */
+/**
+ * Describes `store` for a message that contrasts it with `other`: by its cluster id if the cluster
+ * ids differ, and else by its store id as well.
+ */
 export function describeStore(store: StoreIdentity, other: StoreIdentity): string {
   return areTwoClusters(store, other)
     ? `${store.clusterId}`
     : `${store.clusterId} (store ${store.storeId})`;
 }
 
-/** The response of a node that a client has asked whether its store is still there. */
+/** What one node reported when a client checked whether the client's store still has a quorum. */
 export interface Witness {
   readonly store: StoreIdentity;
-  /** Whether its URL has ever served the client's store. */
+  /** Whether the node's URL has ever served the client's store. */
   readonly wasMember: boolean;
-  /** Whether it has failed to confirm a quorum. */
+  /** Whether the node failed to confirm that its own store has a quorum. */
   readonly lacksQuorum: boolean;
 }
 
 /**
- * Returns the store that has replaced a client's store; null if the client stays with its own.
+ * Returns the store that has replaced the client's store `own`, for example after a restore.
+ * Returns null if the client should stay with `own`.
  *
- * @param witnesses All known nodes that respond.
+ * @param witnesses The reports of all known nodes that responded.
  */
 export function successorOf(
   own: StoreIdentity,
@@ -40,13 +44,14 @@ export function successorOf(
     .toSorted((a, b) => b.length - a.length);
   if (nodes === undefined || nodes.length === rivals.length) return null;
   const { store } = nodes[0];
-  // A restore and a recovery change the cluster id. A node that has lost its disk keeps it, and
-  // must not take over the clients while the others restart.
+  // A restore and a recovery change the cluster id. A node that has lost its disk keeps the cluster
+  // id, and must not attract the clients while the other members restart.
   return areTwoClusters(own, store) || nodes.length > remaining.length ? store : null;
 }
 
 /**
- * Whether the store that has replaced another is proven to have begun without its data.
+ * Whether `successor`, the store that has replaced `former`, provably began empty instead of being
+ * restored or recovered.
  *
  * @param successor `membersIndex` is the log index of its member list, if it names one.
  */
@@ -59,8 +64,9 @@ export function beganEmpty(
 }
 
 /**
- * Divides nodes into stores. The first node of each group has the most evidence of its store. A node
- * with too little joins the first store that it may belong to.
+ * Groups nodes by the store that they belong to. The first node of each group is one that reports
+ * the most ids (cluster id and store id). A node that reports too few to tell joins the first group
+ * that it does not contradict.
  */
 export function groupByStore<T>(
   nodes: readonly T[],

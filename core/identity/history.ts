@@ -1,13 +1,16 @@
-// Decides whether two committed positions of one store lie in one history. They always do, unless a
-// disk was set back and a majority has continued from there.
+// Decides whether two committed log positions of one store belong to the same history. They always
+// do, unless a disk was rolled back and a majority has continued from that older state.
 
 import type { SnapshotPoint } from "../raft/snapshot/snapshot.ts";
 import type { Relation } from "./relation.ts";
 
-/** A committed entry, and what is recorded of the log up to it. */
+/** The position of a committed entry, and the record of the terms that led up to it. */
 export type CommittedPoint = Pick<SnapshotPoint, "last" | "history">;
 
-/** Returns whether the later point continues the earlier one (`same`), or contradicts it (`other`). */
+/**
+ * Returns `same` if the later point continues the history of the earlier one, `other` if it
+ * contradicts that history, and `unknown` if too little is recorded to tell.
+ */
 export function compareHistories(a: CommittedPoint, b: CommittedPoint): Relation {
   const [earlier, later] = a.last.index <= b.last.index ? [a, b] : [b, a];
   const { index, term } = earlier.last;
@@ -22,7 +25,8 @@ export function compareHistories(a: CommittedPoint, b: CommittedPoint): Relation
   }
   if (start.term !== term) return "other";
 
-  // Members that were set back can begin a term again at the same index. Its time differs then.
+  // Members whose disks were rolled back can start the same term again at the same index. Only the
+  // time at which the term started then differs.
   const earlierStart = earlier.history?.terms.at(-1);
   if (earlierStart === undefined) return "unknown";
   const isSameStart = earlierStart.index === start.index && earlierStart.timeMs === start.timeMs;

@@ -1,34 +1,39 @@
 /**
- * Decides how another node, a response or a backup relates to a store, and what follows from that.
- * These names may change in any release.
+ * Decides whether another node, a response or a backup belongs to the same store, and what to do if
+ * it does not. A store is the replicated data with its history. These names may change in any
+ * release.
  *
- * Raft assumes that disks keep their data. Nodes that lose theirs found a second store with the same
- * settings, and an old disk begins a second history. Four facts tell them apart, in this order:
+ * Raft assumes that disks keep their data. Nodes that lose their data can bootstrap a second store
+ * with the same settings, and a disk that was rolled back can start a second history. Four facts
+ * distinguish stores and histories, and are compared in this order:
  *
- * | Fact                    | Origin                    | If it differs   | If it is equal |
- * | ----------------------- | ------------------------- | --------------- | -------------- |
- * | cluster id              | digest of the first list  | another store   | cannot tell    |
- * | store id                | random, from version 6    | another store   | the same store |
- * | directories of a member | random, one for each      | another store   | the same store |
- * | beginning of a term     | its entry, from version 9 | another history | one history    |
+ * | Fact                    | Origin                          | If it differs   | If it is equal |
+ * | ----------------------- | ------------------------------- | --------------- | -------------- |
+ * | cluster id              | digest of the initial members   | another store   | cannot tell    |
+ * | store id                | random, from cluster version 6  | another store   | the same store |
+ * | incarnation of a member | random, for each data directory | another store   | the same store |
+ * | start of a term         | its first entry, from version 9 | another history | one history    |
  *
- * A missing fact is no difference. verdict.ts decides whether a node stops. The others judge so:
+ * A missing fact never counts as a difference. verdict.ts decides whether a node stops. All other
+ * decisions are in this table:
  *
- * | Who judges    | Evidence                                               | What follows           |
- * | ------------- | ------------------------------------------------------ | ---------------------- |
- * | any node      | a request names another store                          | it refuses             |
- * | a client      | another store at an endpoint that never had its own    | `different_clusters`   |
- * |               | another cluster behind all its proxies; its own serves | `different_clusters`   |
- * |               | another store at a member's URL; its own has a quorum  | it avoids that URL     |
- * |               | the same; its own has none, and was replaced (1)       | it changes its store   |
- * | `health`      | two stores, or two leaders that each confirm a quorum  | critical               |
- * | the schedule  | a backup of its store, and not of another history      | it may rotate          |
- * |               | one of another history, or of a lost store             | it stays; critical     |
- * |               | any other                                              | it stays; a warning    |
- * | a restore     | backups of several stores                              | the operator chooses   |
+ * | Who decides | Observation                                            | Consequence            |
+ * | ----------- | ------------------------------------------------------ | ---------------------- |
+ * | any node    | a request names another store                          | it refuses the request |
+ * | a client    | a given endpoint has only ever served another store    | `different_clusters`   |
+ * |             | all its proxies lead to another cluster, but its own   | `different_clusters`   |
+ * |             | store still serves                                     |                        |
+ * |             | another store is at a member's URL, and its own store: |                        |
+ * |             | - has a quorum                                         | it avoids that URL     |
+ * |             | - has no quorum, and was replaced (1)                  | it switches stores     |
+ * | `health`    | two stores, or two leaders that each confirm a quorum  | a critical finding     |
+ * | scheduled   | a backup of this store and this history                | it may be rotated out  |
+ * | backups     | a backup of another history, or of a lost store        | it is kept; critical   |
+ * |             | any other backup                                       | it is kept; a warning  |
+ * | a restore   | backups of several stores                              | the operator chooses   |
  *
- * 1. The other store has a new cluster id, or more of the members respond for it. If it began empty, the
- *    client's leases and locks end.
+ * 1. The other store has a new cluster id, or more of the members' URLs serve it than serve the
+ *    client's store. If it began empty, the client's leases and locks end.
  *
  * @module
  */

@@ -1,27 +1,35 @@
-// Compares two stores by the evidence that each shows.
+// Decides from their ids whether two nodes, responses or backups belong to the same store.
 
-/** A member, as far as it identifies a store. */
+/** A member and its data directory, which together help to identify a store. */
 export interface MemberDirectory {
   /** The member's id. */
   readonly id: string;
-  /** The id of its data directory, if the store has recorded it. */
+  /** The id of the member's data directory, if the configuration has recorded it. */
   readonly incarnation?: string | undefined;
 }
 
-/** The evidence that a node, a response or a backup gives of its store. Any part may be missing. */
+/**
+ * The ids by which a node, a response or a backup identifies its store. Any of them may be missing.
+ */
 export interface StoreIdentity {
-  /** The id of the cluster. Equal settings give equal ids, so only a difference proves anything. */
+  /**
+   * The cluster id, a digest of the initial member list. Equal settings give equal ids, so only a
+   * difference proves anything.
+   */
   readonly clusterId?: string | null | undefined;
   /** The random id of the store, from cluster version 6 on. */
   readonly storeId?: string | null | undefined;
-  /** The members of a configuration. */
+  /** The members of the store's configuration, with the ids of their data directories. */
   readonly members?: readonly MemberDirectory[] | undefined;
 }
 
-/** Whether two stores are proven to be the `same`, one is proven to be an `other`, or neither. */
+/** The result of a comparison: provably the `same`, provably different (`other`), or `unknown`. */
 export type Relation = "same" | "other" | "unknown";
 
-/** Compares two stores by the strongest evidence that both give. */
+/**
+ * Decides whether two identities describe the same store. It compares the cluster ids first, then
+ * the store ids, and then the incarnations of the members that both know.
+ */
 export function compareStores(a: StoreIdentity, b: StoreIdentity): Relation {
   if (areTwoClusters(a, b)) return "other";
   const byStoreId = compareIds(a.storeId, b.storeId);
@@ -33,12 +41,18 @@ export function compareStores(a: StoreIdentity, b: StoreIdentity): Relation {
   return byDirectory.includes("same") ? "same" : "unknown";
 }
 
-/** Whether two cluster ids differ. A node has that id from its first start, before any other. */
+/**
+ * Whether both identities have a cluster id, and the two differ. A node has its cluster id from its
+ * first start, before it has a store id.
+ */
 export function areTwoClusters(a: StoreIdentity, b: StoreIdentity): boolean {
   return compareIds(a.clusterId, b.clusterId) === "other";
 }
 
-/** Whether a store has recorded the directory of a member, and a node shows another one or none. */
+/**
+ * Whether a member's incarnation (the id of its data directory) is `recorded`, and the node
+ * presents a different one or none.
+ */
 export function isOtherDirectory(
   recorded: string | null | undefined,
   shown: string | null | undefined,
@@ -46,7 +60,7 @@ export function isOtherDirectory(
   return typeof recorded === "string" && recorded !== shown;
 }
 
-/** Compares two ids of one kind. A missing id is no difference. */
+/** Compares two ids of the same kind. The result is `unknown` if either is missing. */
 export function compareIds(a: string | null | undefined, b: string | null | undefined): Relation {
   if (typeof a !== "string" || typeof b !== "string") return "unknown";
   return a === b ? "same" : "other";

@@ -1,23 +1,27 @@
-// Tells two stores apart that have the same members. A majority that lost its directories elects a
-// leader as at a first start, and Raft cannot notice. The incarnations in the configurations show it.
+// Distinguishes two stores whose members have the same ids. If a majority loses its data
+// directories, it elects a leader as on a first start, and Raft cannot notice. The incarnations
+// (ids of data directories) in the configurations reveal it.
 
 import type { Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { compareIds, compareStores, isOtherDirectory } from "./relation.ts";
 
-/** The members as one node knows them. */
+/** One node's member list, with the incarnations that the node knows. */
 export interface Roster {
-  /** The cluster of the node. */
+  /** The id of the node's cluster. */
   readonly clusterId: string;
-  /** The node. */
+  /** The id of the node whose member list this is. */
   readonly nodeId: NodeId;
-  /** The members of its latest configuration. */
+  /** The members of the node's latest configuration. */
   readonly members: readonly Member[];
 }
 
-/** The response of a member to an empty node. */
+/**
+ * The member list that a node returns when another asks for it, as one with an empty directory
+ * does.
+ */
 export interface RosterAnswer extends Roster {
-  /** The log index of the member's configuration; 0 if it is empty, too. */
+  /** The log index of the responding node's configuration; 0 if that node has no data yet. */
   readonly index: number;
 }
 
@@ -30,15 +34,19 @@ export function isRestored(index: number): boolean {
 }
 
 /**
- * Whether two nodes know some member by different directories, so that their logs must not mix. Two
- * nodes that have met each other belong to one store: one of them has an uncommitted entry.
+ * Whether two nodes belong to different stores, so that their logs must not mix. That is the case
+ * if they record different incarnations for some member. The exception is two nodes that each
+ * record the other's current incarnation: they belong to one store, and the difference comes from
+ * an uncommitted entry.
  */
 export function areTwoStores(a: Roster, b: Roster): boolean {
   if (hasMet(a, b) && hasMet(b, a)) return false;
   return namesOtherDirectories(a.members, b.members);
 }
 
-/** Whether two lists name different directories for some member. */
+/**
+ * Whether two member lists record different incarnations (ids of data directories) for some member.
+ */
 export function namesOtherDirectories(a: readonly Member[], b: readonly Member[]): boolean {
   return compareStores({ members: a }, { members: b }) === "other";
 }
@@ -50,9 +58,11 @@ export function isFromSelf(response: RosterAnswer, own: Roster): boolean {
 }
 
 /**
- * Whether the members that a peer shows may stand in for those in a node's log. They must name both
- * nodes, and a directory that the node knows, if its log knows any. A second store that has replaced
- * its founders contradicts the log in nothing, and would overwrite it.
+ * Whether a node may rely on the member list of `peer` in place of the one in its own log.
+ *
+ * The peer's list must include both nodes. If the node's log records any incarnations, the list
+ * must also share one that the node knows. Without that condition, a second store that has replaced
+ * all its initial members would contradict nothing in the node's log, and would overwrite it.
  */
 export function continuesMembership(peer: NodeView, own: NodeView): boolean {
   const isNamed = ({ self }: NodeView) =>
@@ -67,15 +77,18 @@ export function continuesMembership(peer: NodeView, own: NodeView): boolean {
 
 /** A node, and the members of a configuration in its log. */
 export interface NodeView {
-  /** The cluster of the node. */
+  /** The id of the node's cluster. */
   readonly clusterId: string;
-  /** The node, with its present URL and directory. */
+  /** The node itself, with its current URL and incarnation. */
   readonly self: Member;
   /** The members, which need not include the node. */
   readonly members: readonly Member[];
 }
 
-/** Returns the roster of a node with its present directory, also if it is not a member. */
+/**
+ * Returns a node's member list, including the node itself with its current incarnation, even if it
+ * is not a member.
+ */
 export function rosterOf({ clusterId, self, members }: NodeView): Roster {
   const others = members.filter(({ id }) => id !== self.id);
   return { clusterId, nodeId: self.id, members: [...others, self] };
@@ -86,7 +99,7 @@ function hasMet(roster: Roster, peer: Roster): boolean {
   return compareIds(known, memberIn(peer, peer.nodeId)?.incarnation) === "same";
 }
 
-/** Returns the member with an id in a roster, a list or a configuration. */
+/** Finds the member with this id in a member list or a configuration. */
 export function memberIn({ members }: Pick<Roster, "members">, id: string): Member | undefined {
   return members.find((member) => member.id === id);
 }

@@ -1,19 +1,23 @@
-// Why a node stops itself. The facts that it learns go into `judge`, and a verdict comes out:
+// Decides when a node must stop itself. The node passes what it observes to `judge`, which returns
+// one of four decisions:
 //
-//   continue  The facts prove nothing against the node.
-//   wait      An empty node must not found a store. It waits for a silent member, or for a new id.
-//   exit      The node ends: it is no member, runs twice, lists another cluster, or has failed.
-//   fence     It has lost its data or holds wrong data. It marks its directory before it ends, since
-//             its next start may not get the proof.
+//   continue  The observation proves nothing against the node.
+//   wait      A node without data ("empty") must not bootstrap a store yet. It waits for a member
+//             that has not responded, or for the cluster to give it a new id.
+//   exit      The node stops: it is not a member, another process has its id, its settings list a
+//             different cluster, or it has failed.
+//   fence     The node has lost its data or holds wrong data. It writes a marker into its directory
+//             before it stops, since it may not get the same proof after its next start.
 //
-// Only a proof stops a node, and a missing fact proves nothing. No verdict deletes a file. A store
-// that an operator has restored or recovered differs from its predecessor on purpose, and never
-// yields to it. mod.ts has the evidence that tells two stores apart.
+// Only proof stops a node, and missing information proves nothing. No decision deletes a file. A
+// store that an operator has restored or recovered differs from its predecessor on purpose, so its
+// nodes never stop in favour of that predecessor. mod.ts lists the ids that distinguish two stores.
 //
-// Most facts come from server/membership/. Those of peers pass `SecondStoreGuard`, and the replica
-// throws its own (../raft/errors.ts). A verdict to stop becomes an error in
-// server/membership/stop_errors.ts. A start rejects with it, and a running node ends in
-// `Node.#stopItself`. A start also refuses files that it cannot use: see server/node/start_node.ts.
+// Most observations come from server/membership/. The member lists of peers pass through
+// `SecondStoreGuard`, and the replica throws errors for what it detects itself (../raft/errors.ts).
+// A decision to stop becomes an error in server/membership/stop_errors.ts. A starting node rejects
+// with that error, and a running node ends in `Node.#stopItself`. A start also refuses files that
+// it cannot use: see server/node/start_node.ts.
 
 import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import { ContentsOutvotedError, LogSetBackError } from "../raft/errors.ts";
@@ -36,38 +40,56 @@ import {
   type RosterAnswer,
 } from "./roster.ts";
 
-/** The facts that a node has learned. `own` describes the node itself. */
+/** Something that a node has observed, as the input of `judge`. `own` describes the node itself. */
 export type Facts =
-  /** An empty node that heals has asked all listed members. `leaders` are those that lead. */
+  /**
+   * An empty node with `--heal on` has queried all listed members. `leaders` are the leaders among
+   * them.
+   */
   | { kind: "survey"; own: EmptyNode; surveys: readonly Survey[]; leaders: readonly Leader[] }
-  /** An empty node that runs has a response from the URL of a listed member. */
+  /** A running node with an empty log has received a member list from the URL of a listed member. */
   | { kind: "roster"; own: Roster; member: NodeId; answer: RosterAnswer }
-  /** That response says only that the member cannot start, and keeps the data of a cluster. */
+  /**
+   * A listed member has told an empty node that it cannot start, but holds the data of `clusterId`.
+   */
   | { kind: "kept_data"; own: Roster; member: NodeId; clusterId: string }
-  /** A peer has proven its identity, and wants a link. */
+  /** An authenticated peer has sent its member list in the handshake of a link. */
   | { kind: "handshake"; own: RosterAnswer; peer: Roster }
-  /** A node without a link has shown the members in its log. */
+  /** Another node has sent the members in its log during peer discovery. */
   | { kind: "introduction"; own: OwnMembership; members: readonly Member[] }
-  /** The sender of a doubtful introduction has a quorum. */
+  /**
+   * A peer whose discovery message needed confirmation has returned its members by a linearizable
+   * read, which proves that it has a quorum.
+   */
   | { kind: "rival_list"; own: OwnMembership; witness: NodeId; list: MemberList }
-  /** A running node has asked another whether it is still a member. */
+  /**
+   * A running node has read the member list from another node, to check that it is still a member.
+   */
   | { kind: "member_list"; own: OwnMembership; list: MemberList }
-  /** A starting node has asked the same, since it has joined and its log names no members. */
+  /**
+   * A starting node has read the member list, since it has joined and its log names no members yet.
+   */
   | { kind: "first_list"; own: OwnMembership; list: MemberList }
-  /** A node with data has a list of members in its settings, and these responses from them. */
+  /**
+   * A node with data was started with `--cluster`. `surveys` are the responses of the listed
+   * members.
+   */
   | { kind: "listed_cluster"; own: ListedNode; surveys: readonly Survey[] }
-  /** A starting node has a response from the URL that its log records for it. */
+  /** A starting node has received a member list from its own URL, as recorded in its log. */
   | { kind: "own_url"; own: Roster; url: string; answer: RosterAnswer }
-  /** A peer has a link with an earlier process of the node. */
+  /** A peer reports that an earlier process with this node's id is still running. */
   | { kind: "earlier_process"; peer: NodeId }
   /** The node's own log has committed its removal. */
   | { kind: "removed" }
-  /** An earlier run has fenced the directory. */
+  /** The data directory has a fence marker, which an earlier run wrote to forbid its further use. */
   | { kind: "fence_marker"; explanation: string }
-  /** The replica or the disk has thrown. */
+  /** The replica or the storage has thrown an error. */
   | { kind: "failure"; error: unknown };
 
-/** The action that follows from facts, and its reason. */
+/**
+ * The decision of `judge`: whether the node continues, waits, exits or fences its directory, and
+ * why.
+ */
 export type Verdict =
   | Continue
   | { readonly action: "wait"; readonly reason: Exclude<HealingStep, { kind: "first_start" }> }
@@ -76,15 +98,16 @@ export type Verdict =
 interface Continue {
   readonly action: "continue";
   /**
-   * - `no_proof`: nothing follows.
+   * - `no_proof`: the observation proves nothing.
    * - `member`: a quorum counts the node as a member.
-   * - `other_store`: the two nodes must not link, and both run.
-   * - `doubt`: the node must ask for the facts that decide.
+   * - `other_store`: the other node belongs to a different store. Both keep running, but must not
+   *   link.
+   * - `doubt`: the node may have to stop, and must ask the other nodes for confirmation.
    */
   readonly reason: "no_proof" | "member" | "other_store" | "doubt";
 }
 
-/** A verdict that ends the node. */
+/** A decision that stops the node: it exits, or fences its directory and then exits. */
 export type Stop =
   | { readonly action: "exit"; readonly reason: ExitReason }
   | FencedByWitness
@@ -92,37 +115,49 @@ export type Stop =
 
 interface FencedByWitness {
   readonly action: "fence";
-  /** `stores` is there if a sole voter yields to a quorum. The operator may want either store. */
+  /**
+   * `stores` is set if a sole voter stops in favour of another store that has a quorum. It
+   * describes both stores, since the operator may want to keep either.
+   */
   readonly reason: Fence & { readonly stores?: { own: OwnMembership; other: MemberList } };
 }
 
 type ExitReason =
   | Extract<Facts, { kind: "earlier_process" | "removed" | "fence_marker" | "failure" }>
-  /** A quorum knows the node by another directory. */
+  /** A quorum has recorded a different data directory for this node. */
   | { kind: "other_directory" }
-  /** A process with its id and directory runs at its URL. */
+  /** Another process with this node's id and incarnation responds at this node's URL. */
   | { kind: "url_in_use"; url: string }
-  /** It is empty, and a listed member leads a cluster that does not know it. */
+  /**
+   * The node is empty, and a listed member leads a different cluster, which does not know the node.
+   */
   | { kind: "other_leader"; leader: Leader }
-  /** It has run alone, and the cluster in its settings exists beside it. */
+  /**
+   * The node has run as a cluster of its own, and the cluster that `--cluster` lists exists as
+   * well.
+   */
   | { kind: "listed_cluster_exists"; own: ListedNode; member: Member };
 
-/** The reason why a node must not serve from its directory. */
+/** The reason why a node is fenced: it must stop, and not serve from its data directory again. */
 export interface Fence {
   /**
-   * - `other_directory`: the witness knows the node by another directory.
-   * - `removed`: the node is empty, and the witness has removed it.
-   * - `restored`: the node is empty, and the witness belongs to a restored or recovered cluster.
-   * - `other_cluster`: the node is empty, and the witness has the data of some other cluster.
+   * What the peer named in `witness` has revealed:
+   * - `other_directory`: the peer has recorded a different data directory for this node.
+   * - `removed`: this node is empty, and the peer's cluster has removed it.
+   * - `restored`: this node is empty, and the peer belongs to a restored or recovered cluster.
+   * - `other_cluster`: this node is empty, and the peer has the data of some other cluster.
    */
   readonly kind: "other_directory" | "removed" | "restored" | "other_cluster";
-  /** The member that has the data. */
+  /** The peer that has the data, and whose report caused the fence. */
   readonly witness: NodeId;
 }
 
-/** Returns the verdict on the roster of another node. */
+/** Decides whether the member list of another node forces this node to fence its directory. */
 export function judge(facts: Facts & { kind: "roster" | "handshake" }): Continue | FencedByWitness;
-/** Returns the verdict on any facts. */
+/**
+ * Decides from an observation whether the node may continue, or must wait, exit or fence its
+ * directory.
+ */
 export function judge(facts: Facts): Verdict;
 export function judge(facts: Facts): Verdict {
   switch (facts.kind) {
@@ -171,29 +206,37 @@ function fence(kind: Fence["kind"], witness: NodeId): FencedByWitness {
   return { action: "fence", reason: { kind, witness } };
 }
 
-// An empty node must not found a store while another member has the data.
+// An empty node must not bootstrap a new store while another member has the data.
 
-/** An empty node, by its settings. */
+/** A node with an empty data directory, as its settings describe it. */
 export interface EmptyNode extends Member {
-  /** The id of the cluster that its list of members would found. */
+  /** The id of the cluster that the member list in the node's settings would bootstrap. */
   readonly clusterId: string;
 }
 
-/** The response of another listed member to an empty node. */
+/** The result of an empty node's query to one of the other members in its settings. */
 export interface Survey {
-  /** The member in the list. */
+  /** The member that was queried. */
   readonly member: Member;
-  /** Its roster; `empty` if it has no directory yet, and null if it did not answer. */
+  /**
+   * The member list that it returned. `empty` if it has no data directory yet, and null if it did
+   * not respond.
+   */
   readonly answer: RosterAnswer | "empty" | null;
 }
 
-/** The next step of an empty node. */
+/** What a node with an empty data directory and `--heal on` does next. */
 export type HealingStep =
-  /** The cluster has never met the node, which starts under the id in its settings. */
+  /** No member has seen this node before, so it starts under the id in its settings. */
   | { readonly kind: "first_start" }
-  /** These members have the cluster's data. The node asks them for a new id. */
+  /**
+   * The members in `witnesses` have the cluster's data. The node asks them to add it under a new
+   * id.
+   */
   | { readonly kind: "rejoin"; readonly witnesses: readonly Member[] }
-  /** This member is silent or in another cluster, and may have the data. The node asks again. */
+  /**
+   * `member` did not respond or is in another cluster, and may have the data. The node asks again.
+   */
   | { readonly kind: "wait"; readonly member: Member };
 
 interface Leader {
@@ -210,7 +253,10 @@ function judgeSurvey({ own, surveys, leaders }: FactsOf<"survey">): Verdict {
   return { action: "wait", reason: step };
 }
 
-/** Returns the next step of an empty node, by the responses of all other listed members. */
+/**
+ * Decides whether a node with an empty data directory starts as an initial member, rejoins under a
+ * new id, or waits. `surveys` holds the responses of all other members in its settings.
+ */
 export function nextHealingStep(node: EmptyNode, surveys: readonly Survey[]): HealingStep {
   const witnesses: Member[] = [];
   let unknown: Member | undefined;
@@ -224,13 +270,19 @@ export function nextHealingStep(node: EmptyNode, surveys: readonly Survey[]): He
   return unknown === undefined ? { kind: "first_start" } : { kind: "wait", member: unknown };
 }
 
-/** Whether the node is a founder that the member has not met. */
+/**
+ * Whether the responding member lists `node` as an initial member of the same cluster, and has not
+ * recorded a data directory for it yet.
+ */
 function awaits(answer: RosterAnswer, node: EmptyNode): boolean {
   return !areTwoClusters(answer, node) &&
     answer.members.some(({ id, incarnation }) => id === node.id && incarnation === undefined);
 }
 
-/** A restored or recovered cluster has another id, and so has one that grew from a shorter list. */
+/**
+ * Whether the responding member belongs to the cluster of the empty node. The cluster ids need not
+ * match: the id differs after a restore or recovery, and if the cluster grew from a shorter list.
+ */
 function isClusterOf(node: EmptyNode, answer: RosterAnswer): boolean {
   return !areTwoClusters(answer, node) || isRestored(answer.index) ||
     answer.members.some(({ url }) => url === node.url);
@@ -244,7 +296,7 @@ function judgeRoster({ own, member, answer }: FactsOf<"roster">): Continue | Fen
   }
   if (areTwoClusters(answer, own)) {
     if (isRestored(answer.index)) return fence("restored", member);
-    // An empty member with another list can still correct it.
+    // A member that has a different list but no data yet can still be corrected.
     return answer.index > 0 ? fence("other_cluster", member) : proceed("no_proof");
   }
   if (!isFromMember || memberIn(answer, own.nodeId) !== undefined) return proceed("no_proof");
@@ -257,12 +309,16 @@ function judgeKeptData({ own, member, clusterId }: FactsOf<"kept_data">): Verdic
   return wouldHideData ? fence("other_cluster", member) : proceed("no_proof");
 }
 
-/** Whether the node has got data since it asked, and has founded no store without the member. */
+/**
+ * Whether the node's configuration records the incarnation of `member`. If so, the node has
+ * received data since it sent its query, and has not bootstrapped a store without that member.
+ */
 function recordsDirectory(own: Roster, member: NodeId): boolean {
   return memberIn(own, member)?.incarnation !== undefined;
 }
 
-// Emptied members may have founded a second store all the same. It ends when the first returns.
+// Members that lost their data may have bootstrapped a second store despite those checks. They stop
+// when a member of the original store returns.
 
 function judgeHandshake({ own, peer }: FactsOf<"handshake">): Continue | FencedByWitness {
   const isOnPurpose = isRestored(own.index);
@@ -271,32 +327,38 @@ function judgeHandshake({ own, peer }: FactsOf<"handshake">): Continue | FencedB
 }
 
 /**
- * Whether `witness` has the data of a store in which the node of `own` had another directory. Only a
- * member that the node's store has never met counts: any other was removed or superseded.
+ * Whether the member list `witness` proves that the node of `own` has lost its data directory,
+ * because it records a different incarnation for that node. It counts only if it comes from a
+ * member whose incarnation `own` has never recorded. Any other sender was removed or superseded.
  */
 export function provesLoss(witness: Roster, own: Roster): boolean {
   const member = memberIn(own, witness.nodeId);
   if (member === undefined || member.incarnation !== undefined) return false;
   const before = memberIn(witness, own.nodeId);
   const now = memberIn(own, own.nodeId);
-  // An empty node derives the cluster's id from its settings, which need not give the id that it had.
+  // An empty node derives the cluster id from its settings, which may yield a different id than it
+  // had before. The URL then identifies it.
   const isSameNode = !areTwoClusters(witness, own) || before?.url === now?.url;
   return isSameNode && compareIds(before?.incarnation, now?.incarnation) === "other";
 }
 
-/** A sole voter yields to its former peers. Their quorum does not show which store came first. */
+/**
+ * A sole voter stops in favour of its former peers if they have a quorum. That quorum does not show
+ * which store came first, so the decision describes both.
+ */
 function judgeRivalList({ own, witness, list }: FactsOf<"rival_list">): Verdict {
   if (areTwoClusters(own, list)) return proceed("other_store");
   if (!mayBeEmptiedFounder(own, list.members)) return proceed("no_proof");
-  // Indexes compare only within one store.
+  // Log indexes are comparable only within one store.
   if (relationOf(list, own) !== "other" && isOutdated(list, own)) return proceed("no_proof");
   const stores = { own, other: list };
   return { action: "fence", reason: { kind: "other_directory", witness, stores } };
 }
 
 /**
- * Whether a node is a founder that has lost its directory, if a quorum confirms these members. It is
- * then the sole voter of a store that began empty, and they know its name or URL by another directory.
+ * Whether this node seems to have lost its data directory and bootstrapped a new store alone. It is
+ * then the sole voter of a store that began empty, and `members` records a different incarnation
+ * under its name or URL. This is proof only if a quorum confirms `members`.
  */
 function mayBeEmptiedFounder(own: OwnMembership, members: readonly Member[]): boolean {
   const { self, configuration } = own;
@@ -309,32 +371,37 @@ function mayBeEmptiedFounder(own: OwnMembership, members: readonly Member[]): bo
   );
 }
 
-// A member leaves when a quorum no longer counts it. Ids are never reused, so that is final.
+// A member exits when a quorum no longer lists it. Ids are never reused, so that is final.
 
-/** A node that judges a list. */
+/**
+ * What a node knows about its own membership, for comparison with a member list from another node.
+ */
 export interface OwnMembership {
-  /** The id of its cluster. */
+  /** The id of the node's cluster. */
   readonly clusterId: string;
-  /** The id of its store; null if it knows none. */
+  /** The id of the node's store; null if the node does not know it. */
   readonly storeId: string | null;
-  /** The revision of its store; null if it knows none. */
+  /** The revision of the node's store; null if the node does not know it. */
   readonly revision: number | null;
-  /** The node, with its present directory, and its URL once it has one. */
+  /** The node itself, with its current incarnation, and its URL once it has one. */
   readonly self: MemberDirectory & { readonly url?: string };
-  /** The latest configuration in its log. */
+  /** The latest configuration in the node's log. */
   readonly configuration: Configuration;
-  /** The index of that configuration, or the commit index if that is smaller. */
+  /** The log index of `configuration`, or the commit index if that is smaller. */
   readonly index: number;
-  /** Whether it has lost its snapshot or entries, and with them perhaps all evidence of its store. */
+  /**
+   * Whether the node has lost its snapshot or log entries to corruption. It may then have lost all
+   * evidence of which store it belongs to.
+   */
   readonly isDamaged: boolean;
 }
 
-/** The members by a linearizable read, which proves that their store has a quorum. */
+/** A member list from a linearizable read, which proves that the list's store has a quorum. */
 export interface MemberList extends Pick<OwnMembership, "clusterId" | "storeId" | "revision"> {
   readonly members: readonly Member[];
-  /** The log index of their configuration. */
+  /** The log index of the configuration that lists these members. */
   readonly index: number;
-  /** Whether that configuration is committed. */
+  /** Whether the configuration at `index` is committed. */
   readonly committed: boolean;
 }
 
@@ -345,7 +412,8 @@ function judgeMemberList({ kind, own, list }: FactsOf<"member_list" | "first_lis
   }
   if (!list.committed) return proceed("no_proof");
   if (compareStores({ members: [own.self] }, list) === "same") return proceed("member");
-  // A node whose sound log records no directory has no data to lose, and can get no better proof.
+  // A node whose log is intact and records no incarnation has no data to lose. It can also get no
+  // better proof that the list is from its own store.
   const hasData = own.isDamaged ||
     own.configuration.members.some(({ incarnation }) => incarnation !== undefined);
   if (relation === "unknown" && hasData) return proceed("no_proof");
@@ -354,7 +422,7 @@ function judgeMemberList({ kind, own, list }: FactsOf<"member_list" | "first_lis
     return isOutdated(list, own) ? proceed("no_proof") : exit({ kind: "removed" });
   }
   if (!isOtherDirectory(listed.incarnation, own.self.incarnation)) return proceed("member");
-  // A starting node asks again once it runs.
+  // A starting node repeats this check once it is running.
   return kind === "first_list" ? proceed("no_proof") : exit({ kind: "other_directory" });
 }
 
@@ -363,8 +431,10 @@ function relationOf(list: MemberList, own: OwnMembership): Relation {
 }
 
 /**
- * Whether a list knows the node by another directory, and has met a founder that the node's store has
- * not. This is `provesLoss` for a founder that has healed, and so gets no handshake.
+ * Whether `list` shows that this node lost its directory and now runs a second store. The list
+ * records a different incarnation for the node, and knows the incarnation of an initial member that
+ * the node's store has never seen. This replaces `provesLoss` when that other member has healed: it
+ * then has a new id, so there is no handshake with it.
  */
 function isEmptiedMember(own: OwnMembership, list: MemberList): boolean {
   if (areTwoClusters(own, list) || isRestored(own.index)) return false;
@@ -376,17 +446,21 @@ function isEmptiedMember(own: OwnMembership, list: MemberList): boolean {
     );
 }
 
-/** Whether the node's log has a later membership, as when the list comes from an old disk. */
+/**
+ * Whether the node's own log has a later configuration than `list`, and that includes the node.
+ * This happens if the list comes from a node with an old disk.
+ */
 function isOutdated(list: MemberList, { self, configuration, index }: OwnMembership): boolean {
   return list.index < index && configuration.members.some(({ id }) => id === self.id);
 }
 
-// A list in the settings differs from the log after each change of members. But a node that has run
-// alone by a mistake in its first list would serve a second store to the listed cluster's clients.
+// `--cluster` differs from the log after every membership change, which is normally harmless. But a
+// node may have bootstrapped a cluster of its own because its first list was wrong. It would then
+// serve a second store to the clients of the listed cluster.
 
-/** A node with data, and the cluster that its settings would found. */
+/** A node that has data. `listed` is the cluster that its `--cluster` setting would bootstrap. */
 export interface ListedNode extends Roster {
-  /** The index of its snapshot; 0 if it has none. */
+  /** The index of the node's snapshot; 0 if it has none. */
   readonly snapshotIndex: number;
   readonly listed: Pick<Roster, "clusterId" | "members">;
 }
@@ -396,7 +470,8 @@ function judgeListedCluster({ own, surveys }: FactsOf<"listed_cluster">): Verdic
   const isAlone = members.length === 1 && members[0]?.id === nodeId;
   const listsOtherCluster = listed.members.length > 1 && areTwoClusters(listed, own);
   if (!isAlone || !listsOtherCluster || isRestored(own.snapshotIndex)) return proceed("no_proof");
-  // Empty members do not stop the node: only its responses keep them from founding a store.
+  // Empty members do not stop this node, since only its responses keep them from bootstrapping a
+  // store.
   const founded = surveys.find(({ answer }) =>
     answer !== null && answer !== "empty" && answer.index > 0 && !areTwoClusters(listed, answer) &&
     answer.members.some(({ id }) => hasName(id, nodeId))
@@ -415,6 +490,7 @@ function judgeFailure({ error }: FactsOf<"failure">): Stop {
   if (error instanceof ContentsOutvotedError) {
     return { action: "fence", reason: { kind: "outvoted", error } };
   }
-  // The others include a leader with another history, a broken invariant and a failed write.
+  // Other errors include a leader with a conflicting history, a violated invariant and a failed
+  // write.
   return exit({ kind: "failure", error });
 }
