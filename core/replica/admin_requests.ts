@@ -1,6 +1,6 @@
-// Administrative requests: change the membership, transfer the leadership. Any node accepts them, and the
-// leader executes them. A request ends when its change is complete. Like a command, it goes to the next leader
-// once the log proves that it had no effect.
+// Administrative requests: membership changes and leadership transfers. Any node accepts them, and
+// the leader executes them. A request ends when its change is complete. Like a command, it is sent
+// to the next leader once the log proves that it had no effect.
 
 import { unreachable } from "../assert.ts";
 import { isJoint, isVoter } from "../raft/membership/configuration.ts";
@@ -22,21 +22,30 @@ import type { ProposalIds } from "./proposal_ids.ts";
 
 /** The event that completes a request which the leader has started. */
 type Completion =
-  /** The commit of the entry at `position`, with which the change begins, and then of the final one. */
+  /**
+   * Waits for the change's first entry, at `position`, to commit, and then for the final
+   * configuration.
+   */
   | { readonly kind: "entry"; readonly position: LogPosition }
-  /** The commit of the final configuration. */
+  /** Waits for the final configuration to commit. */
   | { readonly kind: "configuration" }
-  /** The election of another leader. */
+  /** Waits for another node to be elected leader. */
   | { readonly kind: "leader" };
 
 interface Started extends WaitingRequest<AdminRequest> {
   completion: Completion;
 }
 
-/** Time after which a peer's request is dropped, in milliseconds. No client waits that long. */
+/**
+ * A request that a peer has forwarded is dropped after this many milliseconds. No client waits that
+ * long.
+ */
 const PEER_TIMEOUT_MS = 60_000;
 
-/** The administrative requests of one replica. */
+/**
+ * Tracks the membership changes and leadership transfers that a replica has accepted, until they
+ * end.
+ */
 export class AdminRequests {
   readonly #output: ReplicaOutput<unknown>;
   readonly #queue: ForwardingQueue<AdminRequest>;
@@ -44,7 +53,6 @@ export class AdminRequests {
   #started: Started[] = [];
   #appliedTerm = 0;
 
-  /** Starts without requests. */
   constructor(options: ForwardingOptions<unknown>) {
     this.#output = options.output;
     this.#ids = options.ids;
@@ -99,7 +107,10 @@ export class AdminRequests {
     if (request !== null) this.#end(request.origin, response.end);
   }
 
-  /** Finds the changes that an applied entry begins. */
+  /**
+   * Handles an applied entry. If it is the first entry of a pending membership change, that request
+   * now waits for the final configuration.
+   */
   onApplied(entry: Entry): void {
     if (entry.kind !== "configuration") return;
     const forwarded = this.#queue.onApplied(entry);
@@ -110,14 +121,20 @@ export class AdminRequests {
     this.#onCommitted(entry);
   }
 
-  /** Retries the changes of earlier terms, since the state has reached `term` without them. */
+  /**
+   * Called when the node has applied up to `term`. Retries the changes of earlier terms that were
+   * not applied, since they can no longer take effect.
+   */
   onTermApplied(term: Term): void {
     this.#appliedTerm = term;
     this.#queue.onTermApplied(term);
     for (const request of this.#takeUncommitted((at) => at.term < term)) this.#queue.retry(request);
   }
 
-  /** Handles a snapshot that replaced the entries up to `last`. It may contain any change among them. */
+  /**
+   * Handles an installed snapshot that covers the entries up to `last`. A change that began among
+   * those entries may or may not be in the snapshot.
+   */
   onSkipped(last: LogPosition): void {
     this.#queue.onSkipped(last.term);
     this.#onCommitted(last);
@@ -125,7 +142,10 @@ export class AdminRequests {
     for (const { origin } of skipped) this.#queue.fail(origin, "unknown");
   }
 
-  /** Leaves the requests that were forwarded to `peer` to the log, since the connection to it closed. */
+  /**
+   * Handles a closed connection to `peer`. The log must now reveal the outcome of the requests that
+   * were forwarded to it.
+   */
   onPeerDown(peer: NodeId): void {
     this.#queue.onPeerDown(peer);
   }
@@ -163,7 +183,10 @@ export class AdminRequests {
     }
   }
 
-  /** Removes the changes whose first entry is not applied and has a matching position. Returns them. */
+  /**
+   * Removes and returns the started changes whose first entry is not applied yet, and whose
+   * position satisfies `matches`.
+   */
   #takeUncommitted(matches: (position: LogPosition) => boolean): readonly Started[] {
     const isMeant = ({ completion }: Started) =>
       completion.kind === "entry" && matches(completion.position);
@@ -172,7 +195,10 @@ export class AdminRequests {
     return taken;
   }
 
-  /** Ends the forwarded transfers whose aim an election has reached. They leave no trace in the log. */
+  /**
+   * Completes the forwarded leadership transfers whose goal an election has achieved. A transfer
+   * writes no log entry, so the log cannot reveal its outcome.
+   */
   #endFulfilledTransfers({ leaderId, term }: RaftNode<unknown>): void {
     if (leaderId === null) return;
     const isFulfilled = ({ body, to, term: named }: ForwardedRequest<AdminRequest>) =>
@@ -194,7 +220,10 @@ export class AdminRequests {
   }
 }
 
-/** Starts a request on the leader. Returns what completes it, or its result if it is complete. */
+/**
+ * Starts a request on the leader. Returns the event to wait for, or the result if the request has
+ * already ended.
+ */
 function startRequest(
   node: RaftNode<unknown>,
   request: AdminRequest,

@@ -1,5 +1,6 @@
-// Decides when storage records the last applied entry, from which the next run learns the state that
-// this one had (see `catch_up.ts`). No write waits for a record.
+// Decides when to store the position of the last applied entry on disk. After a restart, that
+// record tells the node how far it must replay before it may serve stale reads (see `catch_up.ts`).
+// No write waits for a record.
 
 import { INDEX_ZERO, type LogIndex, type LogPosition } from "../raft/ids.ts";
 
@@ -7,19 +8,22 @@ import { INDEX_ZERO, type LogIndex, type LogPosition } from "../raft/ids.ts";
 const INTERVAL_MS = 1_000;
 
 /**
- * The longest time for which a record waits until its entry is on this node's disk, in milliseconds.
- * A record of an entry that the log lacks makes the next run wait for a leader. No record at all
- * would let it serve an old state.
+ * How long a record waits for its entry to reach this node's disk, in milliseconds. If a record
+ * names an entry that the log lacks, the node must wait for a leader after a restart. But without
+ * any record, it would serve an old state.
  */
 const DISK_WAIT_MS = 250;
 
-/** The records of one run. */
+/** Chooses which applied position to store on disk, and when: at most once a second. */
 export class AppliedRecorder {
-  /** It starts at 0, since the record that this run found may not be durable. */
+  /**
+   * The last index that was recorded. It starts at 0, since the record found at the start may not
+   * be durable.
+   */
   #recordedIndex = INDEX_ZERO;
   #isBehind = false;
   #chosenAtMs = -Infinity;
-  /** The entry of the next record, until it is durable. */
+  /** The position to record next, while it waits for its entry to become durable. */
   #chosen: LogPosition | null = null;
 
   /** The time at which `next` must be called, or infinity. */
@@ -28,7 +32,10 @@ export class AppliedRecorder {
     return this.#isBehind ? this.#chosenAtMs + INTERVAL_MS : Infinity;
   }
 
-  /** Returns the entry to record now, or null. `applied` is null while the node has no state. */
+  /**
+   * Returns the entry to record now, or null. `applied` is null until the node has caught up after
+   * its start.
+   */
   next(
     applied: LogPosition | null,
     { nowMs, durableIndex }: { readonly nowMs: number; readonly durableIndex: LogIndex },

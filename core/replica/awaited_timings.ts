@@ -1,11 +1,11 @@
-// Results that wait for the leader's timings. A follower may apply a forwarded write just before the
-// response arrives, and only the response has the timings that the client asked for.
+// Holds the results of traced writes until the leader's timings arrive. A follower may apply a
+// forwarded write just before the leader's response arrives, and only that response has the timings
+// that the client asked for.
 
-/** The results by the number of their forwarded request. */
+/** The results of forwarded writes that wait for the leader's timings, by request id. */
 export class AwaitedTimings<Ended> {
   readonly #waiting = new Map<number, { readonly ended: Ended; readonly untilMs: number }>();
 
-  /** The number of results. */
   get count(): number {
     return this.#waiting.size;
   }
@@ -22,7 +22,7 @@ export class AwaitedTimings<Ended> {
     return ended;
   }
 
-  /** Removes the results that wait no longer, and returns them. */
+  /** Removes and returns the results whose wait has timed out. */
   takeDue(nowMs: number): readonly Ended[] {
     const due = [...this.#waiting].filter(([, { untilMs }]) => untilMs <= nowMs);
     return due.map(([requestId]) => this.take(requestId)!);

@@ -1,7 +1,10 @@
-// Keeps a node from going back in time. A node starts from a snapshot or from nothing, and must not
-// show that state to clients. It has its state once it has applied the last entry that its earlier
-// run recorded, which needs no leader. Without such a record it must apply a read index first, since
-// that covers all that the node can have shown before. The only voter always does: it asks nobody.
+// Keeps a restarted node from serving older data than it served before. A node starts from a
+// snapshot or from nothing, and must not show that state to clients.
+//
+// It has caught up (`hasState`) once it has applied the last entry that its previous run recorded
+// as applied, which needs no leader. Without such a record, it must first get a read index and
+// apply up to it, since that covers everything it can have served before. A sole voter always uses
+// a read index, for which it needs no other node.
 
 import type { RaftTiming } from "../raft/options.ts";
 import type { LogIndex, LogPosition } from "../raft/ids.ts";
@@ -13,16 +16,21 @@ import type { ReadIndexRequests } from "./read_index_requests.ts";
 /** Maximum number of waiting requests. */
 const WAITING_MAX = 100_000;
 
-/** A request that waits for the state. */
+/** A request that waits until the node has caught up. */
 interface Waiting {
   readonly deadlineMs: number;
-  /** The end of its wait for other nodes. It leaves the client time to try one of them. */
+  /**
+   * When the request fails if catching up depends on other nodes. This is earlier than
+   * `deadlineMs`, so that the client has time to try another node.
+   */
   readonly patienceEndMs: number;
 }
 
-/** Dependencies of a catch-up. */
 export interface CatchUpOptions {
-  /** As in the options of the replica. */
+  /**
+   * The last applied entry that the previous run recorded. Null if there is no record, and
+   * undefined if the host never keeps one.
+   */
   readonly lastApplied: LogPosition | null | undefined;
   readonly timing: RaftTiming;
   readonly reads: Pick<ReadIndexRequests, "addOwn">;
@@ -31,7 +39,10 @@ export interface CatchUpOptions {
 
 type Node = Pick<RaftNode<unknown>, "id" | "commitIndex" | "configuration">;
 
-/** The way of one replica from its start to its state, and the requests that wait for that. */
+/**
+ * Tracks whether a replica has caught up after its start, and holds the requests that wait for
+ * that.
+ */
 export class CatchUp {
   readonly #node: Node;
   readonly #options: CatchUpOptions;
@@ -44,7 +55,7 @@ export class CatchUp {
     this.#options = options;
   }
 
-  /** Whether the node has its state. It keeps it until it stops. */
+  /** Whether the node has caught up, so that it may serve stale reads. Once true, it stays true. */
   get hasState(): boolean {
     return this.#hasState;
   }
@@ -54,7 +65,7 @@ export class CatchUp {
     return this.#waiting.size;
   }
 
-  /** Adds a request, which ends when the node has its state. */
+  /** Adds a request, which succeeds as soon as the node has caught up. */
   add(
     requestId: RequestId,
     { nowMs, deadlineMs }: { readonly nowMs: number; readonly deadlineMs: number },
@@ -66,22 +77,26 @@ export class CatchUp {
     this.#waiting.set(requestId, { deadlineMs, patienceEndMs: nowMs + patienceMs });
   }
 
-  /** Asks for a read index, unless the node's own log is enough. */
+  /** Requests a read index, unless replaying the node's own log is enough to catch up. */
   flush(): void {
     if (this.#hasState || this.#hasAsked || this.#isReplaying) return;
     const { lastApplied, reads } = this.#options;
-    // A host that keeps no record needs the state only for a request.
+    // If the host does not record the last applied entry, catching up matters only once a request
+    // waits.
     if (lastApplied === undefined && this.#waiting.size === 0) return;
     this.#hasAsked = true;
     reads.addOwn(() => this.#finish());
   }
 
-  /** Follows the state machine. */
+  /** Takes the applied index, and finishes catching up once it reaches the recorded one. */
   onApplied(index: LogIndex): void {
     if (!this.#hasState && index >= this.#recordedIndex) this.#finish();
   }
 
-  /** Fails the requests that have waited long enough. Those that need no other node wait longest. */
+  /**
+   * Fails the requests that have timed out. If the node can catch up without other nodes, a request
+   * waits until its deadline, and otherwise only until `patienceEndMs`.
+   */
   expire(nowMs: number): void {
     if (this.#waiting.size === 0) return;
     const needsOthers = !this.#isReplaying && !this.#isOnlyVoter;
@@ -102,7 +117,8 @@ export class CatchUp {
 
   /** The index up to which the node must apply its log; infinity if it needs a read index. */
   get #recordedIndex(): number {
-    // A short program may end without a last record, run after run. A read index covers its whole log.
+    // A short-lived program may exit before its last record is written, run after run. A read index
+    // covers its whole log.
     return this.#isOnlyVoter ? Infinity : this.#options.lastApplied?.index ?? Infinity;
   }
 

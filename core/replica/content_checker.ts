@@ -1,17 +1,21 @@
-// Compares the contents of the replicas. The check of entries (`corruption_checker.ts`) proves that all
-// applied the same commands with the same results. It cannot see a value that changes in memory afterwards.
+// Compares hashes of the data that the replicas hold. The cumulative hash of entries
+// (`corruption_checker.ts`) proves that all replicas applied the same commands with the same
+// results. It cannot see a value that changes in memory afterwards.
 //
-// The leader begins a round by naming its last index, which no member can have passed yet. A member takes a
-// view of its state when it has applied that entry. Its host hashes the view in slices, and it sends the hash
-// to all others. Nothing enters the log, so an idle cluster writes nothing. Each member judges by itself:
+// The leader begins a round by naming its last index, which no member can have passed yet. When a
+// member has applied that entry, it takes a point-in-time view of its state. The host hashes the
+// view in time slices, and the member sends the hash to all others. Nothing enters the log, so an
+// idle cluster writes nothing. Each member decides on its own:
 //
-// - It stops only if a majority of the voters have one hash, and it has another. That majority can go on.
-// - Any two hashes that differ are a difference. It stands until those members agree, or one side has left.
-// - A member that is away, or has skipped the index by a snapshot, is silent. Silence proves nothing: it is
-//   no difference, and no agreement.
+// - It stops only if a majority of the voters agree on a hash that differs from its own. That
+//   majority can continue without it.
+// - Any two different hashes are reported as a difference. The report remains until those members
+//   agree, or one side has left the cluster.
+// - A member that is down, or has skipped the index by installing a snapshot, sends no hash. A
+//   missing hash counts neither as a difference nor as agreement.
 //
-// The majority may be wrong, since a leader copies its damage to the members that get its snapshot. So
-// nothing is repaired or deleted because of a round.
+// The majority may be wrong, since a leader copies its corrupt data to the members that get its
+// snapshot. So nothing is repaired or deleted because of a round.
 
 import type {
   ComparisonMessage,
@@ -28,16 +32,28 @@ import type { ContentAgreement, ContentStatus, RequestId } from "./messages.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
 
-/** The shortest pause between two rounds that nobody has asked for. */
+/**
+ * The shortest pause between two periodic rounds. A round that an operator requests does not wait
+ * for it.
+ */
 const PAUSE_MS_MIN = 5_000;
 
-/** The pause is this many times the work of the slowest member, which so spends 0.5 % of a core. */
+/**
+ * The pause between rounds is this multiple of the slowest member's hashing time. That member thus
+ * spends 0.5 % of a core on hashing.
+ */
 const PAUSE_PER_WORK = 200;
 
-/** The longest pause. A machine that was suspended while it hashed reports hours of work. */
+/**
+ * The longest pause between rounds. It is capped because a machine that was suspended while hashing
+ * reports a hashing time of hours.
+ */
 const PAUSE_MS_MAX = 3_600_000;
 
-/** A request waits for further hashes for a second, and this many times the work, after the last one. */
+/**
+ * After the latest hash, a round waits for missing ones for `GRACE_MS_MIN` plus `GRACE_PER_WORK`
+ * times the longest hashing time.
+ */
 const GRACE_MS_MIN = 1_000;
 const GRACE_PER_WORK = 5;
 
@@ -46,40 +62,45 @@ const REPEAT_MS = 500;
 
 const PENDING_MAX = 256;
 
-/** A round as one member sees it. */
+/** One round of comparing hashes, as this member sees it. */
 interface Round {
   readonly id: ComparisonRound;
-  /** The time at which this member heard of it. */
+  /** When this member learned of the round. */
   readonly beganMs: number;
   readonly hashes: Map<NodeId, string>;
-  /** The revision of this member's view; null until it has taken one. */
+  /** The revision at which this member took its view of the state; null until it has taken one. */
   revision: number | null;
-  /** The time of the last hash. */
+  /** When the latest hash arrived; infinity before the first. */
   heardMs: number;
-  /** The longest work of a member. */
+  /** The longest hashing time that a member has reported. */
   workMs: number;
 }
 
-/** A client's request. Any round after `after` serves it. */
+/**
+ * A client's request for a comparison. `after` is the round that was current when it arrived; any
+ * later round fulfils it.
+ */
 interface Request {
   readonly after: Round | null;
   readonly deadlineMs: number;
 }
 
-/** Dependencies of the checker. */
 export interface ContentCheckerOptions {
   readonly node: Pick<
     RaftNode<unknown>,
     "id" | "role" | "term" | "leaderId" | "lastIndex" | "configuration"
   >;
   readonly machine: { readonly revision: number };
-  /** Without it, the replica takes no part. */
+  /**
+   * Starts hashing the state machine's contents. If undefined, this replica does not take part in
+   * comparisons.
+   */
   readonly hashContents: ReplicaOptions<unknown>["hashContents"];
   readonly output: ReplicaOutput<unknown>;
   readonly nowMs: number;
 }
 
-/** The comparisons of contents of one replica. */
+/** Runs the rounds in which the members compare hashes of their data, and keeps the results. */
 export class ContentChecker implements ContentStatus {
   readonly #options: ContentCheckerOptions;
   readonly #node: ContentCheckerOptions["node"];
@@ -87,11 +108,14 @@ export class ContentChecker implements ContentStatus {
   readonly #requests = new Map<RequestId, Request>();
   #round: Round | null = null;
   #agreement: ContentAgreement | null = null;
-  /** The last round with different hashes, until its members agree. */
+  /** The last round in which hashes differed. It is cleared when the members involved agree again. */
   #disputed: Round | null = null;
   #outvoted: ContentsOutvotedError | null = null;
   #hasNewHash = false;
-  /** Every member keeps the schedule, so that a change of leader does not shift it. */
+  /**
+   * When the next periodic round is due. Every member tracks this, so that a change of leader does
+   * not shift the schedule.
+   */
   #dueMs: number;
   #isWanted = false;
   #askedMs = -Infinity;
@@ -128,7 +152,10 @@ export class ContentChecker implements ContentStatus {
     this.#requests.set(requestId, { after: this.#round, deadlineMs });
   }
 
-  /** Takes the view if a round waits for the entry at `index`, or for a snapshot that ends there. */
+  /**
+   * Starts hashing the state if the current round is for `index`, which the node has just reached
+   * by applying an entry or installing a snapshot.
+   */
   onApplied(index: LogIndex | null): void {
     const round = this.#round;
     if (round?.id.index !== index || round.revision !== null || !this.#canHash) return;
@@ -152,12 +179,13 @@ export class ContentChecker implements ContentStatus {
       this.#isWanted = true;
       return;
     }
-    // The hash of a follower may overtake the leader's start.
+    // A follower's hash may arrive before the leader's `comparison_start`.
     const order = this.#round === null ? 1 : compareRounds(message.round, this.#round.id);
     if (order > 0) this.#enter(message.round, nowMs);
     this.onApplied(appliedIndex);
     if (message.type === "comparison_start") return;
-    // Even a hash that comes too late sets the pause, so that the next one is in time.
+    // Even a hash that arrives too late for its round lengthens the pause, so that the member's
+    // next hash is in time.
     const pauseMs = Math.min(PAUSE_PER_WORK * message.workMs, PAUSE_MS_MAX);
     this.#dueMs = Math.max(this.#dueMs, nowMs + pauseMs);
     const round = this.#round!;
@@ -169,7 +197,7 @@ export class ContentChecker implements ContentStatus {
   }
 
   /**
-   * Judges new hashes, ends requests, and begins a round that is due.
+   * Evaluates new hashes, completes requests, and begins a round if one is due.
    *
    * @returns Whether to call it again soon. The others must receive this replica's hash before it stops.
    * @throws {ContentsOutvotedError} if a majority of the voters have other contents
@@ -221,7 +249,8 @@ export class ContentChecker implements ContentStatus {
     const hasHeardParties = this.difference?.sides.flat().every((party) => hashes.has(party)) ??
       true;
     if (others.length > 0) {
-      // The first hashes of a round must not replace a fuller picture of the same difference.
+      // The first hashes of a new round must not replace an earlier round that shows the same
+      // difference with more members.
       if (hasHeardParties || this.#isMajority(largest)) this.#disputed = round;
       if (others.flat().includes(id) && this.#isMajority(largest)) {
         this.#outvoted = new ContentsOutvotedError({ index, hashes, nodeId: id });
@@ -260,7 +289,10 @@ export class ContentChecker implements ContentStatus {
     else this.#output.send(leaderId, { type: "comparison_request" });
   }
 
-  /** Whether no further hash is worth waiting for. One that arrives later still counts. */
+  /**
+   * Whether a round is over: all connected members have sent a hash, or the grace period has
+   * passed. A hash that arrives later is still evaluated.
+   */
   #hasEnded({ hashes, heardMs, workMs }: Round, { nowMs, isUp }: Comparison): boolean {
     const graceMs = Math.min(GRACE_MS_MIN + GRACE_PER_WORK * workMs, PAUSE_MS_MAX);
     const isAwaited = (id: NodeId) => !hashes.has(id) && (id === this.#node.id || isUp(id));
@@ -268,7 +300,10 @@ export class ContentChecker implements ContentStatus {
       !this.#node.configuration.members.some(({ id }) => isAwaited(id));
   }
 
-  /** Returns the present members that have sent a hash, grouped by it. A majority comes first. */
+  /**
+   * Groups the current members that have sent a hash by that hash. A group that is a majority comes
+   * first.
+   */
   #sidesOf({ hashes }: Round): NodeId[][] {
     const heard = this.#node.configuration.members.map(({ id }) => id).filter((id) =>
       hashes.has(id)

@@ -1,6 +1,6 @@
-// Compares the states of the replicas. Once per heartbeat, the leader sends the hash of its state after
-// the last applied entry. A replica with another hash requests the hashes of all members, since the leader
-// may be the one that is wrong. A replica without a majority on its side stops.
+// Compares the states of the replicas. Once per heartbeat, the leader sends the hash of its state
+// after the last applied entry. A replica with another hash requests the hashes of all members,
+// since the leader may be the one that is wrong. A replica stops if no majority shares its hash.
 //
 // Hashes are cumulative: states that differ once differ after every later entry. Lost messages and
 // skipped entries therefore only delay the detection.
@@ -13,11 +13,11 @@ import { StateDivergedError } from "../raft/errors.ts";
 import type { ReplicaOutput } from "./output.ts";
 import type { StateMachine } from "./state_machine.ts";
 
-/** An entry after which states are compared. */
+/** The hashes that the members have reported for the state after one log entry. */
 interface Checkpoint {
   /** This replica's hash, or null if it has not applied the entry. */
   own: string | null;
-  /** The hashes of other members. */
+  /** The hashes that other members have sent. */
   readonly heard: Map<NodeId, string>;
   /** The members that wait for this replica's hash. */
   readonly askers: Set<NodeId>;
@@ -25,7 +25,10 @@ interface Checkpoint {
   isConfirmed: boolean;
 }
 
-/** A difference at a checkpoint, until a majority decides which hash is right. */
+/**
+ * A checkpoint at which another member's hash differs. It is kept until a majority decides which
+ * hash is right.
+ */
 interface Mismatch {
   readonly own: string;
   readonly checkpoint: Checkpoint;
@@ -33,14 +36,14 @@ interface Mismatch {
   askDueMs: number;
 }
 
-/** The node that compares. */
+/** The parts of the Raft node that the checker reads. */
 export interface ComparingNode {
   readonly id: NodeId;
   readonly role: Role;
   readonly configuration: Configuration;
 }
 
-/** The circumstances of a comparison. */
+/** The current time, applied index and connections, which both checkers need to compare hashes. */
 export interface Comparison {
   readonly nowMs: number;
   /** The last applied entry, or null while a received snapshot replaces the state. */
@@ -48,7 +51,7 @@ export interface Comparison {
   readonly isUp: (peer: NodeId) => boolean;
 }
 
-/** Maximum number of checkpoints: those of some seconds. */
+/** Maximum number of checkpoints to keep, enough for a few seconds. */
 const CHECKPOINTS_MAX = 64;
 
 /** Heartbeats after which the leader sends the same hash again, for members that missed it. */
@@ -57,7 +60,10 @@ const REPEAT_HEARTBEATS = 10;
 /** Heartbeats for which a replica with a mismatch waits for missing votes before it stops. */
 const MISMATCH_HEARTBEATS_MAX = 30;
 
-/** The state comparisons of one replica. */
+/**
+ * Detects diverged state machines by comparing this replica's `stateHash` with those of the other
+ * members.
+ */
 export class CorruptionChecker {
   readonly #machine: StateMachine<unknown>;
   readonly #heartbeatMs: number;
@@ -127,9 +133,10 @@ export class CorruptionChecker {
   }
 
   /**
-   * Resolves the mismatches up to the last entry at which a majority has this replica's hash. Members with
-   * an equal hash had equal ones at all earlier entries. A member that applied an entry before it was
-   * asked can only vote on a later one.
+   * Resolves the mismatches up to the last entry at which a majority has this replica's hash.
+   * Hashes are cumulative, so members that agree there also agreed at all earlier entries. This is
+   * needed because a member that had already passed an entry when it was asked can only report its
+   * hash for a later one.
    */
   #confirmEarlier(node: ComparingNode): void {
     // Lower than any index, also that of the initial state.
@@ -224,7 +231,10 @@ export class CorruptionChecker {
   }
 }
 
-/** Returns the result of the vote on this replica's hash at a checkpoint. */
+/**
+ * Returns whether a majority shares this replica's hash at a checkpoint. Each member's hash counts
+ * as a vote for or against it.
+ */
 function voteAt(node: ComparingNode, { own, heard }: Checkpoint): VoteResult {
   if (own === null) return "open";
   const votes = new Map(heard.entries().map(([peer, hash]) => [peer, hash === own]));

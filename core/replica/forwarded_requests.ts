@@ -10,30 +10,38 @@ import type { ClientOrigin } from "./origin.ts";
 export interface ForwardedRequest<Body> {
   readonly origin: ClientOrigin;
   readonly body: Body;
-  /** The number in the id of its proposal. A request that is proposed again gets a new one. */
+  /** The counter in the request's proposal id. A request that is proposed again gets a new one. */
   readonly requestId: number;
   readonly to: NodeId;
-  /** The only term in which `to` may append it. */
+  /** The only term in which the leader `to` may append the request. */
   readonly term: Term;
   readonly atMs: number;
-  /** Null while the leader's result is expected. Else the failure of the request if the log cannot tell. */
+  /**
+   * Null while the leader's response is still expected. Otherwise, the reason with which the
+   * request fails if the log cannot reveal its outcome either.
+   */
   doubt: "unknown" | "lost" | null;
 }
 
-/** The forwarded requests of one kind that have not ended. */
+/** The requests that this node has forwarded to a leader, and whose outcome is still open. */
 export class ForwardedRequests<Body> {
   readonly #sizeOf: (body: Body) => number;
   readonly #requests = new PendingMap<number, ForwardedRequest<Body>>();
-  /** The size of the bodies by receiver. Those at a deposed leader hold up no others. */
+  /**
+   * The total size of the open requests at each receiver. It is counted per receiver so that
+   * requests stuck at a deposed leader do not block those to the new one.
+   */
   readonly #bytes = new Map<NodeId, number>();
   #lastRequestId = 0;
-  /** The term of the last request, and the number of the first request of that term. */
+  /** The term of the latest request, and the id of the first request in that term. */
   #latest = { term: 0, firstRequestId: 1 };
-  /** The last request that an entry without an id or a snapshot may hide. */
+  /**
+   * Requests up to this id may have been applied unnoticed, in a snapshot or in an entry without a
+   * proposal id.
+   */
   #hiddenRequestId = 0;
   #appliedTerm = 0;
 
-  /** Starts without requests. */
   constructor(sizeOf: (body: Body) => number) {
     this.#sizeOf = sizeOf;
   }
@@ -42,12 +50,15 @@ export class ForwardedRequests<Body> {
     return this.#requests.size;
   }
 
-  /** Returns the size of the bodies that were sent to a peer. */
+  /** Returns the total size of the open requests that were sent to `peer`. */
   bytesAt(peer: NodeId): number {
     return this.#bytes.get(peer) ?? 0;
   }
 
-  /** Whether requests of a term before `term` wait for the log to leave their term. */
+  /**
+   * Whether requests that were forwarded in a term before `term` are still undecided, because this
+   * node has not yet applied an entry of a later term than theirs.
+   */
   isUndecidedBefore(term: Term): boolean {
     const latest = this.#latest.term;
     return latest < term && latest >= this.#appliedTerm && this.count > 0;
@@ -58,7 +69,7 @@ export class ForwardedRequests<Body> {
     return requestId <= this.#hiddenRequestId;
   }
 
-  /** Gives a request its number. */
+  /** Registers a request that is about to be forwarded, and assigns its request id. */
   add(
     { origin, body }: Pick<ForwardedRequest<Body>, "origin" | "body">,
     { to, term, atMs }: Pick<ForwardedRequest<Body>, "to" | "term" | "atMs">,
@@ -79,7 +90,7 @@ export class ForwardedRequests<Body> {
     return request;
   }
 
-  /** Returns the request with this number, or undefined if it has ended. */
+  /** Returns the request with this id, or undefined if it has ended. */
   get(requestId: number): ForwardedRequest<Body> | undefined {
     return this.#requests.get(requestId);
   }
@@ -95,7 +106,10 @@ export class ForwardedRequests<Body> {
     this.#bytes.set(to, this.bytesAt(to) - this.#sizeOf(body));
   }
 
-  /** Returns the request of an applied entry that has an id of this process, unless it has ended. */
+  /**
+   * Returns the request that an applied entry of `term` belongs to, given the request id in an
+   * entry that this process proposed. Returns undefined if the request has already ended.
+   */
   requestOf(requestId: number, term: Term): ForwardedRequest<Body> | undefined {
     const { term: latest, firstRequestId } = this.#latest;
     const isOfLatest = requestId >= firstRequestId && requestId <= this.#lastRequestId;
@@ -106,12 +120,18 @@ export class ForwardedRequests<Body> {
     return this.get(requestId);
   }
 
-  /** Notes that the state contains entries up to `term` whose ids this node has not seen. */
+  /**
+   * Notes that entries up to `term` were applied without this node seeing their proposal ids,
+   * because they had none or came in a snapshot.
+   */
   onUnidentified(term: Term): void {
     if (term >= this.#latest.term) this.#hiddenRequestId = this.#lastRequestId;
   }
 
-  /** Notes that the state has reached `term`. Returns the requests that are now certain to have no effect. */
+  /**
+   * Notes that the node has applied up to `term`. Returns the requests of earlier terms that are
+   * now certain never to take effect.
+   */
   onTermApplied(term: Term): readonly ForwardedRequest<Body>[] {
     this.#appliedTerm = term;
     return this.filter((request) => request.term < term && !this.mayBeHidden(request));

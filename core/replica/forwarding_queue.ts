@@ -13,21 +13,21 @@
 // 1. The leader responds, or the follower applies an entry with that id. The client gets the
 //    result.
 // 2. The receiver responds that it does not lead. The request waits for a leader again.
-// 3. The follower applies an entry of a later term without having met the id. Terms never decrease
+// 3. The follower applies an entry of a later term without having seen the id. Terms never decrease
 //    along a log, so the request can never take effect. The follower proposes it again.
-// 4. No response comes, and a snapshot or an entry without an id may hide the request. Or its
-//    deadline passes. The client is told that the outcome is unknown.
+// 4. No response comes, and the request may have been applied unnoticed, in a snapshot or in an
+//    entry without an id. Or its deadline passes. The client is told that the outcome is unknown.
 //
 // Invariants (rules P-1 to P-5 and P-9 to P-12 in ../raft/RULES.md):
 //
-// - A leader takes each id once, and only in the term that the request names. So a follower may
+// - A leader accepts each id once, and only in the term that the request names. So a follower may
 //   send its requests again when a link returns within the term.
 // - A request travels one hop. A node never forwards what a peer has sent it.
 // - New requests wait while those of an earlier term are undecided, so that writes keep their
 //   order.
 // - The id is stored beside the payload, and changes no state, hash or limit. Any copy of an entry
-//   may drop it, as those for older releases do (proposal_ids.ts). It takes about 11 bytes, or 2
-//   for a write that was not forwarded.
+//   may drop it, as the copies sent to older releases do (proposal_ids.ts). It takes about 11
+//   bytes, or 2 for a write that was not forwarded.
 //
 // This file has the queue of the requests that wait for a leader or were sent to one. Commands
 // (proposals.ts) and administrative requests (admin_requests.ts) each have such a queue.
@@ -49,17 +49,20 @@ import type { ReplicaOutput } from "./output.ts";
 import type { ProposalIds } from "./proposal_ids.ts";
 import { RequestDeduplicator } from "./request_deduplicator.ts";
 
-/** Options of everything that forwards requests. */
+/** Options shared by `Proposals` and `AdminRequests`, which both forward requests to the leader. */
 export interface ForwardingOptions<Result> {
   readonly output: ReplicaOutput<Result>;
-  /** Identifies this run of the process; no earlier run had the same. */
+  /**
+   * A random id of this process, which differs from that of every earlier run. It is part of each
+   * proposal id.
+   */
   readonly sender: number;
   /** The term that storage recovered. An earlier run of this node may have led in it. */
   readonly termAtStart: Term;
   readonly ids: ProposalIds;
 }
 
-/** Differences between the kinds of requests. */
+/** The options in which the queue of commands and the queue of administrative requests differ. */
 interface QueueOptions<Body> extends Omit<ForwardingOptions<unknown>, "ids"> {
   readonly sizeOf: (body: Body) => number;
   readonly toMessage: (
@@ -72,27 +75,39 @@ interface QueueOptions<Body> extends Omit<ForwardingOptions<unknown>, "ids"> {
 /** Maximum number of requests in a queue. */
 export const FORWARDED_REQUESTS_MAX = 10_000;
 
-/** Maximum size of their bodies. A leader accepts as many uncommitted bytes. */
+/** Maximum total size of the requests in a queue. It equals a leader's limit on uncommitted bytes. */
 const BYTES_MAX = 64 * 1024 * 1024;
 
-/** Maximum size of the bodies that one leader has not answered. A larger body travels alone. */
+/**
+ * Maximum total size of the requests in flight to one leader. A larger request is sent only when no
+ * other is in flight.
+ */
 const WINDOW_BYTES = 4 * 1024 * 1024;
 
-/** The requests of one kind. */
+/**
+ * Holds requests until a leader is known, then starts them on this node or forwards them, and
+ * retries those that provably had no effect.
+ */
 export class ForwardingQueue<Body> {
   readonly #options: QueueOptions<Body>;
   readonly #received = new RequestDeduplicator();
   readonly #backoff = new NotLeaderBackoff();
   #waiting: WaitingRequest<Body>[] = [];
-  /** Whether requests have come back that arrived before others that wait. */
+  /**
+   * Whether retried requests were added to `#waiting`, which must then be sorted back into arrival
+   * order.
+   */
   #isUnsorted = false;
   readonly #forwarded: ForwardedRequests<Body>;
-  /** Whether a link broke that may have lost forwarded requests. */
+  /** Whether a link broke while forwarded requests were open, so that they must be sent again. */
   #isCut = false;
   #bytes = 0;
-  /** Whether the waiting requests have a leader, and wait only for its earlier work. */
+  /**
+   * Whether there is a leader, and the waiting requests are held up only by its earlier work. A
+   * request that times out then fails as `overloaded` instead of `no_leader`.
+   */
   #isLeaderBusy = false;
-  /** Whether a request may wait that is not from a client of this node. */
+  /** Whether `#waiting` may contain a request from a peer or from this node's state machine. */
   #hasForeign = false;
   #isHolding = false;
   #isStopping = false;
@@ -102,12 +117,15 @@ export class ForwardingQueue<Body> {
     this.#forwarded = new ForwardedRequests(options.sizeOf);
   }
 
-  /** The number of requests. */
+  /** The number of waiting and forwarded requests. */
   get count(): number {
     return this.#waiting.length + this.#forwarded.count;
   }
 
-  /** Whether this node leads and has held a request back, with all that came after it. */
+  /**
+   * Whether this node, as the leader, has held back a request and those behind it, because `start`
+   * returned "hold".
+   */
   get isHolding(): boolean {
     return this.#isHolding;
   }
@@ -116,7 +134,8 @@ export class ForwardingQueue<Body> {
   add(origin: Origin, body: Body): void {
     const sizeBytes = this.#options.sizeOf(body);
     const isFull = this.count >= FORWARDED_REQUESTS_MAX || this.#bytes + sizeBytes > BYTES_MAX;
-    // The others may wait for the memory that a command of this node frees.
+    // The state machine's own commands are always accepted, since other requests may be waiting for
+    // the memory that they free.
     if (isFull && origin.kind !== "own") return this.fail(origin, "overloaded");
     this.#bytes += sizeBytes;
     this.#hasForeign ||= origin.kind !== "client";
@@ -136,11 +155,13 @@ export class ForwardingQueue<Body> {
   }
 
   /**
-   * Starts the waiting requests if this node leads, else forwards them to the leader. They go on
-   * waiting during a leadership transfer, and from the first one for which `start` returns "hold".
+   * Starts the waiting requests if this node leads, else forwards them to the leader. They keep
+   * waiting during a leadership transfer. If `start` returns "hold" for a request, that one and
+   * those behind it keep waiting too.
    *
-   * They also wait while requests of an earlier term are undecided, here or by `isUndecided` in this
-   * node's log. Those may be proposed again, and must then come first.
+   * They also wait while requests of an earlier term are undecided: either forwarded ones, or
+   * entries in this node's own log (`isUndecided`). Those requests may be proposed again, and must
+   * then come first.
    */
   flush(
     node: Pick<RaftNode<unknown>, "role" | "term" | "leaderId" | "isHandingOver">,
@@ -170,14 +191,18 @@ export class ForwardingQueue<Body> {
     this.#forward({ to: leaderId, term, atMs: nowMs });
   }
 
-  /** Keeps the requests waiting until the next `flush`, since this node leads and is writing a batch. */
+  /**
+   * Keeps the requests waiting until the next `flush`, since this node is the leader and its disk
+   * is busy.
+   */
   postpone(): void {
     this.#isLeaderBusy = true;
   }
 
   /**
-   * Lets a request that is certain to have no effect wait for a leader again. A peer and the state
-   * machine decide that for themselves.
+   * Queues a request again that provably had no effect. This applies only to this node's clients. A
+   * request of a peer or of the state machine fails as `lost`, and its sender decides whether to
+   * retry.
    */
   retry({ origin, body }: WaitingRequest<Body>): void {
     if (origin.kind !== "client") return this.fail(origin, "lost");
@@ -206,7 +231,9 @@ export class ForwardingQueue<Body> {
       if (this.#isOutcomeLost(request)) this.#giveUp(request);
       return null;
     }
-    // Another process may answer the second copy of a request. Only the leader of the term gives these.
+    // A request that was sent again may be refused by another process than the one that got the
+    // first copy, so that refusal proves nothing. The exceptions are these two reasons, which only
+    // the leader of the term gives.
     const isOfLeader = reason === "quota_exceeded" || reason === "storage_full";
     if (request.doubt !== null && !isOfLeader) return null;
     this.#take(request);
@@ -217,7 +244,10 @@ export class ForwardingQueue<Body> {
     return null;
   }
 
-  /** Reads an applied entry of this queue's kind. Returns the forwarded request that it ends, or null. */
+  /**
+   * Handles an applied entry of the kind that this queue forwards. Returns the forwarded request
+   * that the entry carries, or null.
+   */
   onApplied({ term, proposal }: Entry): ForwardedRequest<Body> | null {
     if (proposal === undefined) this.#forwarded.onUnidentified(term);
     if (proposal?.sender !== this.#options.sender) return null;
@@ -225,12 +255,17 @@ export class ForwardingQueue<Body> {
     return request === undefined ? null : this.#take(request);
   }
 
-  /** Handles a snapshot that replaced the entries up to one of `term`. */
+  /**
+   * Handles an installed snapshot whose last entry is of `term`. It may contain forwarded requests.
+   */
   onSkipped(term: Term): void {
     this.#forwarded.onUnidentified(term);
   }
 
-  /** Retries the forwarded requests that the log has passed, since the state has reached `term`. */
+  /**
+   * Called when the node has applied up to `term`. Retries the forwarded requests of earlier terms
+   * that provably had no effect.
+   */
   onTermApplied(term: Term): void {
     for (const request of this.#forwarded.onTermApplied(term)) this.retry(this.#take(request));
   }
@@ -240,7 +275,10 @@ export class ForwardingQueue<Body> {
     return this.#forwarded.filter(matches).map((request) => this.#take(request));
   }
 
-  /** Leaves the requests that were forwarded to `peer` to the log, since the connection to it closed. */
+  /**
+   * Handles a closed connection to `peer`. Responses may be lost, so the log must now reveal the
+   * outcome of the requests that were forwarded to it.
+   */
   onPeerDown(peer: NodeId): void {
     for (const request of this.#forwarded.filter(({ to }) => to === peer)) {
       request.doubt ??= "unknown";
@@ -250,15 +288,19 @@ export class ForwardingQueue<Body> {
   }
 
   /**
-   * Expects no more response to the requests that a former leader got before `sinceMs`. Its host may be
-   * dead, and their clients can retry long before the link is found broken.
+   * Stops expecting responses to the requests that were sent to a former leader before `sinceMs`.
+   * That leader's machine may be dead, and this lets their clients retry long before the broken
+   * link is detected.
    */
   abandonFormerLeaders(leaderId: NodeId, sinceMs: number): void {
     const silent = this.#forwarded.filter(({ to, atMs }) => to !== leaderId && atMs < sinceMs);
     for (const request of silent) request.doubt ??= "unknown";
   }
 
-  /** Fails the requests whose deadline has passed, and those whose outcome nothing can tell any more. */
+  /**
+   * Fails the requests whose deadline has passed, and those whose outcome can no longer be
+   * determined.
+   */
   expire(nowMs: number): void {
     const reason = this.#isLeaderBusy || this.#isHolding ? "overloaded" : "no_leader";
     this.#failWaiting(reason, ({ deadlineMs }) => deadlineMs <= nowMs);
@@ -310,7 +352,7 @@ export class ForwardingQueue<Body> {
     }
   }
 
-  /** Forwards as many waiting requests as the window has room for. */
+  /** Forwards as many waiting requests as fit within `WINDOW_BYTES`. */
   #forward(target: Pick<ForwardedRequest<Body>, "to" | "term" | "atMs">): void {
     let count = 0;
     for (const { origin, body } of this.#waiting) {
@@ -324,7 +366,10 @@ export class ForwardingQueue<Body> {
     this.#waiting.splice(0, count);
   }
 
-  /** Sends the requests of `term` again after its leader's link broke. The leader takes each id once. */
+  /**
+   * Sends the requests of `term` again after its leader's link broke. The leader ignores
+   * duplicates.
+   */
   #resend(term: Term): void {
     this.#isCut = false;
     const cut = this.#forwarded.filter((request) => request.term === term);
@@ -337,7 +382,10 @@ export class ForwardingQueue<Body> {
     output.send(to, toMessage({ sender, requestId, term }, request));
   }
 
-  /** Whether neither the leader nor the log will tell the outcome of a request. */
+  /**
+   * Whether the outcome of a request can no longer be learned, either from the leader's response or
+   * from the log.
+   */
   #isOutcomeLost(request: ForwardedRequest<Body>): boolean {
     return request.doubt !== null && (this.#isStopping || this.#forwarded.mayBeHidden(request));
   }
@@ -386,7 +434,10 @@ export class ForwardingQueue<Body> {
   }
 }
 
-/** Orders the requests of this node's clients by their arrival, and before all others. */
+/**
+ * Returns the sort key of a request. The requests of this node's clients come first, in order of
+ * arrival.
+ */
 function rankOf({ origin }: WaitingRequest<unknown>): number {
   return origin.kind === "client" ? origin.requestId : Number.MAX_SAFE_INTEGER;
 }

@@ -1,5 +1,5 @@
-// A node that has lost its directory becomes a new member by an ordinary change of the membership, which
-// the existing quorum commits.
+// Healing: a node that has lost its data directory rejoins as a new member. It does so through an
+// ordinary membership change, which the existing quorum commits.
 
 import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
@@ -7,9 +7,9 @@ import { hasName, nameOf } from "../raft/membership/member_name.ts";
 import { exchangeUrls, type MembershipChange } from "../raft/membership/membership.ts";
 
 /**
- * Returns the change that puts a successor in the place of the members with its name or URL. A voter
- * among them leaves once the successor has caught up. Learners leave at once: they are left from
- * earlier attempts, or the member never had a vote.
+ * Returns the membership change that adds `successor` in place of the members with the same name or
+ * URL. A voter among those is removed once the successor has caught up. Learners are removed at
+ * once: they are left over from earlier attempts, or the member never had a vote.
  */
 export function healingChange(
   configuration: Configuration,
@@ -27,7 +27,10 @@ export function healingChange(
   return { ...replacementChange(configuration, { former, successor }), promote: [], move };
 }
 
-/** Returns the part of a change by which a successor gets the role of some former members. */
+/**
+ * Returns the additions and removals by which `successor` takes over the role, voter or learner, of
+ * the `former` members.
+ */
 export function replacementChange(
   { voters, learners, candidates }: Configuration,
   { former, successor }: { readonly former: readonly NodeId[]; readonly successor: Member },
@@ -41,8 +44,9 @@ export function replacementChange(
 }
 
 /**
- * Returns the moves of a member that lost its directory before it could announce that it has the URL
- * of another. That other member may still have its data, and must not be replaced.
+ * Returns the URL changes that a healing member failed to announce. It may have moved to another
+ * member's URL, and lost its directory before the log recorded that. The other member may still
+ * have its data and must not be replaced, so the two exchange URLs.
  */
 function missedMoves({ members, candidates }: Configuration, successor: Member): readonly Member[] {
   const settled = members.filter(({ id }) => !candidates.some((each) => each.id === id));

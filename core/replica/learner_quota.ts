@@ -1,12 +1,12 @@
-// Decides whether a learner has memory for the state. One that has not would stop all writes with its
-// quota, so it stays a learner and its quota does not count.
+// Decides whether a learner has enough memory for the state. If not, its quota would block all
+// writes, so it stays a learner and its quota is ignored.
 
 import type { Configuration } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import type { MemberReport } from "../raft/report_message.ts";
 import type { StateMachine } from "./state_machine.ts";
 
-/** A node's knowledge of the state and of the members' memory. */
+/** What a node knows about the size of the state and the memory quotas of the members. */
 export interface KnownQuotas {
   readonly machine: Pick<StateMachine<unknown>, "quotaBytes" | "isFullAt">;
   readonly configuration: Configuration;
@@ -14,8 +14,9 @@ export interface KnownQuotas {
 }
 
 /**
- * Whether a member is a learner whose quota would leave the state no room. A quota that lowers no
- * limit is never too small: a full store still heals, and a quota that counts keeps counting.
+ * Whether a member is a learner whose memory quota is too small for the state. A quota that is not
+ * below the current limit is never too small. Thus a member can still be replaced while the store
+ * is full, and a quota that is already enforced stays enforced.
  */
 export function lacksMemory(id: NodeId, { machine, configuration, reports }: KnownQuotas): boolean {
   if (!configuration.learners.includes(id)) return false;

@@ -10,10 +10,13 @@ import type { QuorumTime } from "./state_machine.ts";
 /** The time between two readings of a member's clock, unless a deadline is near. */
 export const REPORT_INTERVAL_MS = 1_000;
 
-/** The age at which a reading no longer counts. */
+/** A clock reading that is older than this is ignored. */
 const AGE_MS_MAX = 3 * REPORT_INTERVAL_MS;
 
-/** Returns the latest time that the clocks of a quorum have shown; null without their reports. */
+/**
+ * Returns the latest time that the clocks of a quorum have all reached, or null if fewer than a
+ * quorum have reported recently.
+ */
 export function quorumTimeOf(
   reports: ReadonlyMap<NodeId, ReceivedReport>,
   { configuration, now }: { readonly configuration: Configuration; readonly now: Instant },
@@ -29,12 +32,16 @@ export function quorumTimeOf(
   return { timeMs, revision: quorumValue(configuration, revisionOf) };
 }
 
-/** Returns how far a reported time is ahead of this node's clock, which asked for it at `sentMs`. */
+/**
+ * Returns how far a member's reported time is ahead of this node's clock; negative if it is behind.
+ * `sentMs` is when this node requested the report.
+ */
 export function skewMsOf(
   timeMs: number,
   { sentMs, now }: { readonly sentMs: number; readonly now: Instant },
 ): number {
-  // The member read its clock at some moment of the round trip. Only the rest is skew.
+  // The member read its clock at some point during the round trip. Only the difference that this
+  // cannot explain is skew.
   const aheadMs = timeMs - systemMsOf(now);
   return aheadMs > 0 ? aheadMs : Math.min(0, Math.ceil(aheadMs + now.monotonicMs - sentMs));
 }

@@ -1,4 +1,5 @@
-// Decides which of the reported quotas count, and whether a learner's quota lets it vote.
+// Decides which of the members' memory quotas apply, and whether a learner has enough memory to be
+// promoted.
 
 import type { Configuration } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
@@ -8,7 +9,10 @@ import type { ReportedQuota } from "./state_machine.ts";
 
 /** The progress of a leader's state machine. */
 interface Applied {
-  /** Whether it has all entries of earlier terms. Until then the leader does not know its size. */
+  /**
+   * Whether the state machine has applied all entries of earlier terms. Until then the leader does
+   * not know the size of the state.
+   */
   readonly isCurrent: boolean;
 }
 
@@ -23,10 +27,12 @@ export class MemberQuotas {
   }
 
   /**
-   * Returns the quota of each member. That of a learner counts only if the state fits it.
+   * Returns the memory quota of each member. A learner whose quota is too small for the state is
+   * listed with 0, which means no quota.
    *
-   * @returns Undefined until the state is current: the leader takes the quota of a silent member from
-   *   its state, and would replace a later one in the log.
+   * @returns Undefined until the leader has applied all entries of earlier terms. For a member that
+   *   has not reported, the leader takes the quota from its state, and could otherwise overwrite a
+   *   newer quota that is still in the log.
    */
   list(configuration: Configuration, { isCurrent }: Applied): readonly ReportedQuota[] | undefined {
     if (!isCurrent) return undefined;
@@ -36,7 +42,10 @@ export class MemberQuotas {
     });
   }
 
-  /** Whether a learner is known to have memory for the state, or its release has no quota. */
+  /**
+   * Whether a learner's quota allows its promotion: it has reported a large enough quota, or it is
+   * not asked for reports, as with a release that has no quotas.
+   */
   hasMemory(learner: NodeId, configuration: Configuration, { isCurrent }: Applied): boolean {
     if (this.#machine.isFullAt === undefined) return true;
     if (!this.#reports.latest.has(learner)) return !this.#reports.isAsked(learner);

@@ -1,6 +1,7 @@
-// Exchanges reports with the other members, and keeps the latest of each. The leader turns them into
-// commands, so that no entry's result depends on the machine that applies it. member_versions.ts,
-// member_clocks.ts and member_quotas.ts each evaluate one subject of the reports.
+// Exchanges reports (version, clock and memory quota) with the other members, and keeps the latest
+// of each. The leader turns them into commands, so that the result of an entry never depends on the
+// node that applies it. member_versions.ts, member_clocks.ts and member_quotas.ts each evaluate one
+// part of the reports.
 
 import type { Configuration } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
@@ -27,21 +28,26 @@ interface SentRequest {
   readonly revision: number;
 }
 
-/** The reports that one replica sends and has received. */
+/**
+ * Requests the reports of the other members, responds to their requests, and keeps the latest
+ * reports.
+ */
 export class MemberReports {
   readonly #id: NodeId;
   readonly #machine: Machine;
   readonly #reporting: Reporting;
   readonly #heartbeatMs: number;
   readonly #output: ReplicaOutput<unknown>;
-  /** The connected peers that answer requests, each with its unanswered one. */
+  /**
+   * The connected peers that support reports, each with the request that awaits its response, or
+   * null.
+   */
   readonly #peers = new Map<NodeId, SentRequest | null>();
   readonly #latest = new Map<NodeId, ReceivedReport>();
   #lastRequestId: number;
   #askedMs = -Infinity;
   #dueMs = -Infinity;
 
-  /** Starts without reports. */
   constructor(
     options: Pick<ReplicaOptions<unknown>, "id" | "timing" | "random"> & {
       readonly machine: Machine;
@@ -63,12 +69,14 @@ export class MemberReports {
     return this.#latest;
   }
 
-  /** Whether a peer is connected, and its release sends reports. */
+  /**
+   * Whether this node requests reports from `peer`: it is connected, and its release supports them.
+   */
   isAsked(peer: NodeId): boolean {
     return this.#peers.has(peer);
   }
 
-  /** Asks a peer that has connected, if its release knows the request. */
+  /** Starts requesting reports from a peer that has connected, if its release supports them. */
   onPeerUp(peer: NodeId): void {
     this.onPeerDown(peer);
     if (!this.#reporting.isUnderstoodBy(peer)) return;
@@ -82,7 +90,7 @@ export class MemberReports {
     this.#latest.delete(peer);
   }
 
-  /** Answers a request, or keeps the report of a response. */
+  /** Responds to a request for a report, or stores a report that a peer has sent. */
   onMessage(from: NodeId, message: ReportMessage, now: Instant): void {
     if (message.type === "report_request") return this.#answer(from, message.requestId, now);
     const known = this.#latest.get(from);
@@ -96,7 +104,10 @@ export class MemberReports {
     this.#latest.set(from, { ...known, ...received(message, sent, now) });
   }
 
-  /** Asks all members once a second. A leader asks with every heartbeat while a deadline is near. */
+  /**
+   * Requests reports from all peers once a second. A leader requests them with every heartbeat
+   * while one of the state machine's deadlines is near.
+   */
   flush(
     node: { readonly role: string; readonly configuration: Configuration },
     now: Instant,
@@ -120,7 +131,10 @@ export class MemberReports {
     }
   }
 
-  /** Sends this node's report, and each further one that the peer's release can read. */
+  /**
+   * Sends this node's report, plus the machine, backup and host reports if the peer's release can
+   * read them.
+   */
   #answer(peer: NodeId, requestId: number, now: Instant): void {
     this.#output.send(peer, { type: "report_response", requestId, ...this.#own(now) });
     const { machine } = this.#reporting;

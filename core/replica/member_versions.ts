@@ -1,4 +1,4 @@
-// Finds the newest versions that all members have reported. The leader begins no later one.
+// Finds the newest versions that all members support. The leader never activates a later one.
 
 import type { Configuration } from "../raft/membership/configuration.ts";
 import type { MemberReports } from "./member_reports.ts";
@@ -20,7 +20,10 @@ export class MemberVersions {
     return Math.min(this.#own.stateVersion, ...versions);
   }
 
-  /** Returns the newest version of a program's machine that all members declare; 0 while one is silent. */
+  /**
+   * Returns the newest version of a custom state machine that all members declare; 0 while a report
+   * is missing.
+   */
   machineVersion({ members }: Configuration): number {
     const versions = members.map(({ id }) => this.#reports.latest.get(id)?.machineVersionMax ?? 0);
     return Math.min(this.#own.machine?.versionMax ?? 0, ...versions);

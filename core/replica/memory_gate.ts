@@ -1,11 +1,14 @@
-// Keeps a leader from appending commands for which the state has no memory.
+// Keeps a leader from appending commands that would exceed the memory quota.
 
 import { PendingMap } from "../pending_map.ts";
 import { INDEX_ZERO, type LogIndex, type Term } from "../raft/ids.ts";
 import type { Reporting } from "./options.ts";
 import type { Admission, StateMachine } from "./state_machine.ts";
 
-/** The quota of a replica, and the memory that its appended commands will take. */
+/**
+ * Admits commands against the memory quota, and reserves memory for those that are appended but not
+ * applied.
+ */
 export class MemoryGate {
   readonly #machine: StateMachine<unknown>;
   readonly #own: Pick<Reporting, "quotaBytes">;
@@ -13,22 +16,22 @@ export class MemoryGate {
   #appliedIndex: LogIndex = INDEX_ZERO;
   /** The last entry that the log had when this node began to lead. */
   #inheritedIndex: LogIndex = INDEX_ZERO;
-  /** The growth of each command of a client that this leader has appended and not applied. */
+  /** The bytes reserved for each client command that this leader has appended but not applied. */
   readonly #pending = new PendingMap<LogIndex, { readonly growthBytes: number }>();
   #pendingBytes = 0;
 
-  /** @param own The quota of this node, which may change. */
+  /** @param own This node's memory quota. It is read at each use, since it may change. */
   constructor(machine: StateMachine<unknown>, own: Pick<Reporting, "quotaBytes"> = {}) {
     this.#machine = machine;
     this.#own = own;
   }
 
-  /** The smallest quota of this node and of those in the state, or infinity. */
+  /** The smallest of this node's quota and the members' quotas recorded in the state, or infinity. */
   get quotaBytes(): number {
     return Math.min(this.#own.quotaBytes || Infinity, this.#machine.quotaBytes ?? Infinity);
   }
 
-  /** Notes that this node leads. */
+  /** Called while this node leads. Drops all reservations when a new term begins. */
   onLeading({ term, lastIndex }: { readonly term: Term; readonly lastIndex: LogIndex }): void {
     if (term === this.#term) return;
     this.#term = term;
@@ -37,7 +40,7 @@ export class MemoryGate {
     this.#pendingBytes = 0;
   }
 
-  /** Decides about the next command of a client. */
+  /** Decides whether a client's command is admitted, must wait, or is refused for lack of memory. */
   admit(payload: Uint8Array): Admission {
     const { quotaBytes } = this;
     if (quotaBytes === Infinity || this.#machine.admit === undefined) return 0;

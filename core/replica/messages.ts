@@ -1,4 +1,5 @@
-// Inputs and outputs of a replica. The host passes them between the replica and clients, peers and disk.
+// Inputs and outputs of a replica. The host (the server or the simulator) passes them between the
+// replica and clients, peers and disk.
 
 import type { ComparisonRound, ContentHash } from "../raft/comparison_message.ts";
 import type { Configuration, Member } from "../raft/membership/configuration.ts";
@@ -19,15 +20,18 @@ import type { BackupState, MemberReport } from "../raft/report_message.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot/snapshot.ts";
 import type { StateRestorer } from "./state_machine.ts";
 
-/** Identifies a client's request. The host uses each id once. Retries go in the order of their ids. */
+/**
+ * Identifies a client's request. The host uses each id once. Requests that must be retried are sent
+ * in the order of their ids.
+ */
 export type RequestId = number;
 
 /**
  * The proof that a leader needs before it serves a read.
  * - `linearizable`: a quorum responds to a heartbeat that was sent after the read arrived.
- * - `lease`: the leader has a lease, during which a quorum elects no other leader. Without one, the read is
- *   served like a `linearizable` one. Results are as fresh as long as the clocks drift no more than
- *   `RaftTiming.leaseDriftMs`.
+ * - `lease`: the leader has a lease, during which a quorum elects no other leader. Without one, the
+ *   read is served like a `linearizable` one. The result is equally fresh, provided that the clocks
+ *   drift no more than `RaftTiming.leaseDriftMs`.
  */
 export type ReadMode = "linearizable" | "lease";
 
@@ -41,7 +45,10 @@ export type Input =
   | {
     readonly kind: "propose";
     readonly requestId: RequestId;
-    /** The host hands it over, like the bytes of a message: it becomes a part of the log. */
+    /**
+     * The replica takes ownership of these bytes, as it does with a message: they become part of
+     * the log.
+     */
     readonly payload: Uint8Array;
     readonly deadlineMs: number;
     /** Whether the reply should contain timings. */
@@ -55,13 +62,16 @@ export type Input =
     /** Default: `linearizable`. */
     readonly mode?: ReadMode;
   }
-  /** A client's wait until the node may answer from its own state; see `Replica.hasState`. */
+  /**
+   * A client waits until the node has caught up enough to serve stale reads; see
+   * `Replica.hasState`.
+   */
   | { readonly kind: "await_state"; readonly requestId: RequestId; readonly deadlineMs: number }
   /** A client's query for the status of all members. */
   | { readonly kind: "cluster_status"; readonly requestId: RequestId; readonly deadlineMs: number }
   /**
-   * An operator's change of the membership. It fails if the current configuration is not that at
-   * `expectedIndex`; null accepts any.
+   * An operator's change of the membership. It fails unless the current configuration has the log
+   * index `expectedIndex`. Null skips that check.
    */
   | {
     readonly kind: "change_membership";
@@ -96,7 +106,10 @@ export type Input =
   | { readonly kind: "snapshot_saved"; readonly meta: SnapshotMeta }
   /** A `save_snapshot` task failed because the disk is full. The log remains. */
   | { readonly kind: "snapshot_failed" }
-  /** A `save_snapshot` task failed because the state machine cannot read the slices. The log remains. */
+  /**
+   * A `save_snapshot` task failed because the state machine could not restore the snapshot that it
+   * produced. The log remains.
+   */
   | { readonly kind: "snapshot_unloadable" }
   /** Storage has finished a `read_chunk` task. `chunk` is null if the snapshot was deleted. */
   | {
@@ -117,14 +130,15 @@ export type Input =
     readonly kind: "installed";
     readonly meta: SnapshotMeta;
     readonly ok: boolean;
-    /** Whether the bytes arrived whole, and the verifier refused them. */
+    /** True if the bytes arrived intact, but the state machine's verifier refused them. */
     readonly isUnloadable?: boolean;
   }
-  /** The disk became full but for the reserved space, or has free space again. */
+  /** The disk has become full apart from the reserved space (`isShort`), or has free space again. */
   | { readonly kind: "disk_room"; readonly isShort: boolean }
   /**
-   * A leadership transfer to `target`, or to the nearest up-to-date voter if it is null. With `answer`, it
-   * is an operator's request, which is forwarded to the leader. Else it only affects this node.
+   * A leadership transfer to `target`, or to the nearest up-to-date voter if it is null. If
+   * `answer` is set, this is an operator's request, which is forwarded to the leader and gets a
+   * reply. Otherwise it has an effect only if this node is the leader.
    */
   | {
     readonly kind: "transfer_leadership";
@@ -134,7 +148,10 @@ export type Input =
   /** The node is about to stop. It refuses new requests and transfers its leadership. */
   | { readonly kind: "stop" };
 
-/** Work for storage beside the batches. Each task except `compact` ends with an input. */
+/**
+ * Background work for the host, apart from writing log batches. The host reports the end of each
+ * task, except `compact`, with an `Input`.
+ */
 export type StorageTask =
   | Exclude<SnapshotTask, { kind: "install" }>
   | {
@@ -151,7 +168,10 @@ export type StorageTask =
     readonly slices: Iterable<Uint8Array>;
   }
   | {
-    /** Runs the steps beside other work. The host may drop it for a later one. */
+    /**
+     * Hashes the state's contents by running `steps` between other work. The host may drop this
+     * task when a later one arrives.
+     */
     readonly kind: "hash_contents";
     readonly round: ComparisonRound;
     readonly steps: Iterator<unknown, string>;
@@ -161,15 +181,15 @@ export type StorageTask =
 
 /** A point-in-time copy of the state. */
 export interface StateSnapshot {
-  /** Its last entry and configuration. */
+  /** The last log entry that the copy includes, and the configuration at that entry. */
   readonly point: SnapshotPoint;
-  /** Its bytes, generated on demand. */
+  /** The encoded state, generated on demand. */
   readonly slices: Iterable<Uint8Array>;
 }
 
 /** Corrupt data that a node has not repaired yet. Until then it votes, but does not lead. */
 export interface Corruption {
-  /** Whether nothing is missing. */
+  /** True if there is nothing to repair. */
   readonly isWhole: boolean;
   /** Positions of corrupt entries, at most as many as one message holds. */
   readonly lost: readonly LogPosition[];
@@ -177,13 +197,19 @@ export interface Corruption {
   readonly isStateLost: boolean;
 }
 
-/** The results of the comparisons of contents that a node has seen since its start. */
+/**
+ * What a node has learned since its start from the rounds in which members compare hashes of their
+ * data.
+ */
 export interface ContentStatus {
   /** Whether the members compare their contents regularly. */
   readonly isCompared: boolean;
   /** The last round in which all members had the same hash. */
   readonly agreement: ContentAgreement | null;
-  /** The members that differ, grouped by their hashes. A majority of the voters is the first side. */
+  /**
+   * The members grouped by their hashes, or null if there is no unresolved difference. If one group
+   * is a majority of the voters, it comes first.
+   */
   readonly difference: {
     readonly sides: readonly (readonly NodeId[])[];
     readonly hasMajority: boolean;
@@ -192,7 +218,7 @@ export interface ContentStatus {
 
 /** A round in which all members had the same contents. */
 export interface ContentAgreement {
-  /** The revision of those contents. */
+  /** The revision at which the contents were compared. */
   readonly revision: number;
   /** The beginning of the round, by this node's monotonic clock. */
   readonly beganMs: number;
@@ -276,31 +302,36 @@ export interface ReadTimings {
   readonly askedAtMs: number;
   /** The time at which the node got the index. */
   readonly grantedAtMs: number;
-  /** The proof that the leader had. It may be a stronger one than requested. */
+  /**
+   * How the leader confirmed its leadership. It may have used a quorum although a lease was
+   * requested.
+   */
   readonly proof: ReadProof;
 }
 
 /** The status of a member. */
 export interface MemberStatus {
-  /** The member. */
+  /** The member's id and URL. */
   readonly member: Member;
-  /** Its status, or null if it did not respond in time. */
+  /** The member's status, or null if it did not respond in time. */
   readonly status: NodeStatus | null;
 }
 
-/** The report of a member, as a node has received it. */
+/** A member's report, with what the receiving node knows about when it was taken. */
 export interface ReceivedReport extends MemberReport {
-  /** The node's revision when it asked. */
+  /** The receiving node's revision when it requested the report. */
   readonly revision: number;
-  /** The time of the response, by the node's monotonic clock. */
+  /** When the report arrived, by the receiving node's monotonic clock. */
   readonly receivedMs: number;
-  /** The least by which the member's clock is ahead of the node's; negative if it is behind. */
+  /**
+   * How far the member's clock is at least ahead of the receiving node's; negative if it is behind.
+   */
   readonly skewMs: number;
   /** The state of a peer's scheduled backups, if it writes any. */
   readonly backups?: BackupState;
-  /** The description of a peer's machine, if it sends one. */
+  /** A description of the computer that the peer runs on, as JSON, if the peer sends one. */
   readonly host?: string;
-  /** The newest version of a program's state machine that the member declares. */
+  /** The newest version of a custom state machine that the member declares. */
   readonly machineVersionMax?: number;
 }
 
@@ -308,15 +339,21 @@ export interface ReceivedReport extends MemberReport {
 export interface ReplicaReady<Result> {
   /** Messages to send at once. */
   readonly sendNow: readonly Envelope[];
-  /** A batch to write and sync at once, then to report by a `persisted` input with its ticket. */
+  /**
+   * A batch to write and sync at once. The host then passes a `persisted` input with the batch's
+   * `ticket`.
+   */
   readonly persist: PersistBatch | null;
   /** Messages to send after `persist` is durable. */
   readonly sendAfterPersist: readonly Envelope[];
   /** Results of clients' requests. */
   readonly replies: readonly Reply<Result>[];
-  /** Storage work beside the batch, in order. */
+  /** Background tasks to start, in order. */
   readonly tasks: readonly StorageTask[];
-  /** The last applied entry, for storage to record. Nothing waits for that. */
+  /**
+   * The last applied entry, for the host to pass to `Storage.recordApplied`. Nothing waits for that
+   * write.
+   */
   readonly applied?: LogPosition | null;
   /** Whether the host must call `drain` again soon, without an input, since there is more output. */
   readonly hasMore: boolean;

@@ -6,7 +6,7 @@ import type { Input, Reply, RequestId } from "./messages.ts";
 
 const OPEN = {};
 
-/** The requests without a reply. */
+/** Tracks the client requests that have no reply yet, to assert that each gets exactly one. */
 export class OpenRequests {
   readonly #open = new PendingMap<RequestId, object>();
 
@@ -18,7 +18,10 @@ export class OpenRequests {
     this.#open.set(request.requestId, OPEN);
   }
 
-  /** Checks the replies of a cycle. `pendingCount` is the number of requests that the parts still have. */
+  /**
+   * Checks the replies of one `drain`. `pendingCount` is the number of requests that the replica's
+   * components still hold.
+   */
   onReplies(replies: readonly Reply<unknown>[], pendingCount: number): void {
     for (const { requestId } of replies) {
       invariant(this.#open.take(requestId) !== undefined, "a request gets one reply at most");

@@ -21,14 +21,14 @@ export interface PeerOrigin {
   readonly from: NodeId;
   readonly sender: number;
   readonly requestId: number;
-  /** The term in which the peer takes this node for the leader. */
+  /** The term in which the peer believes this node to be the leader. */
   readonly term: Term;
   readonly deadlineMs: number;
   /** The time of arrival if the client asked for timings, else null. */
   readonly tracedFromMs: number | null;
 }
 
-/** This node, on behalf of its state machine. */
+/** This node itself, which proposes a maintenance command of its state machine. */
 interface OwnOrigin {
   readonly kind: "own";
   readonly deadlineMs: number;

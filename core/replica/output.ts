@@ -1,13 +1,13 @@
-// The output of a replica beside that of its Raft node. All parts of the replica write into one object;
-// `Replica.drain` takes it.
+// The output of a replica, in addition to that of its Raft node. All components of the replica
+// write into one object, which `Replica.drain` empties.
 
 import type { NodeId } from "../raft/ids.ts";
 import type { Envelope, Message } from "../raft/message.ts";
 import type { Reply, RequestFailure, RequestId, StorageTask } from "./messages.ts";
 
-/** The output since the last `take`. */
+/** Collects the messages, replies and tasks that a replica has produced since the last `take`. */
 export class ReplicaOutput<Result> {
-  /** Messages to peers; they promise nothing that the disk does not hold. */
+  /** Messages to peers. They can be sent at once, since none depends on a pending disk write. */
   #messages: Envelope[] = [];
   #replies: Reply<Result>[] = [];
   #tasks: StorageTask[] = [];
@@ -32,7 +32,7 @@ export class ReplicaOutput<Result> {
     this.#tasks.push(task);
   }
 
-  /** Returns the output and starts anew. */
+  /** Returns the collected output, and clears it. */
   take(): {
     readonly messages: readonly Envelope[];
     readonly replies: readonly Reply<Result>[];

@@ -1,4 +1,5 @@
-// The parts of a replica. Each has one job, and writes into the common output.
+// Wires up the components of a replica. Each has one job, and writes into the shared
+// `ReplicaOutput`.
 
 import { drawId } from "../random.ts";
 import type { RaftNode } from "../raft/node.ts";
@@ -23,7 +24,7 @@ import { SnapshotPolicy } from "./snapshot_policy.ts";
 import { Snapshots } from "./snapshots.ts";
 import { StatusQueries } from "./status_queries.ts";
 
-/** The parts of one replica. */
+/** Creates and holds the components of one replica. */
 export class ReplicaParts<Result> {
   readonly node: RaftNode<ReadToken>;
   readonly open: OpenRequests = new OpenRequests();
@@ -45,7 +46,10 @@ export class ReplicaParts<Result> {
   readonly quotas: MemberQuotas | null = null;
   readonly policy: SnapshotPolicy;
   readonly heartbeatMs: number;
-  /** The time for which the node waits for the response of a peer that may be gone. */
+  /**
+   * How long the node waits for a peer's response before it repeats the request or stops expecting
+   * one.
+   */
   readonly patienceMs: number;
 
   constructor(

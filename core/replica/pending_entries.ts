@@ -1,5 +1,6 @@
-// The entries that this node has appended as a leader and not applied yet, with those who wait for them.
-// An entry stays when its client gives up, since that client is about to send a copy.
+// The entries that this node has appended as the leader but not applied yet, with the requests that
+// wait for them. An entry is still tracked after its client has timed out, since that client is
+// about to retry. Such a retry is called a copy, and waits for the same entry.
 
 import { invariant } from "../assert.ts";
 import { PendingMap } from "../pending_map.ts";
@@ -12,15 +13,15 @@ type Command = WaitingRequest<Uint8Array>;
 /** An entry that is not applied yet. */
 export interface PendingEntry {
   readonly term: Term;
-  /** The hash that its copies share; null if it has no request key. */
+  /** The hash by which retries of this command are recognized; null if they cannot be recognized. */
   readonly hash: number | null;
   /** The request that the leader appended. */
   readonly first: Command;
-  /** The requests that have not ended: the first one and its copies. */
+  /** The requests that still wait for this entry: the original and its retries. */
   waiting: Command[];
 }
 
-/** The pending entries by index and by hash. All of them are of one term. */
+/** The pending entries by index and by hash. All of them are from the same term. */
 export class PendingEntries {
   readonly #byIndex = new PendingMap<LogIndex, PendingEntry>();
   readonly #byHash = new PendingMap<number, PendingEntry>();
@@ -44,7 +45,7 @@ export class PendingEntries {
     return this.#term < term && this.#byIndex.size > 0;
   }
 
-  /** Adds an entry at a free index. */
+  /** Tracks a newly appended entry. No other pending entry may have its index. */
   add({ index, term }: LogPosition, first: Command, hash: number | null): void {
     invariant(!this.isBefore(term), "a leader appends once its earlier entries are decided");
     invariant(this.#byIndex.get(index) === undefined, "an index has one pending entry");
@@ -60,7 +61,7 @@ export class PendingEntries {
     return this.#byHash.get(hash);
   }
 
-  /** Lets a copy wait for an entry. */
+  /** Makes a retry of a command wait for the original's entry, instead of being appended again. */
   join(entry: PendingEntry, copy: Command): void {
     entry.waiting.push(copy);
     this.#waitingCount++;
@@ -81,7 +82,10 @@ export class PendingEntries {
     return this.#byIndex.entries().flatMap(([at]) => at > index ? [] : this.take(at)!.waiting);
   }
 
-  /** Removes the requests that wait no longer, and returns them. Their entries stay. */
+  /**
+   * Removes the requests for which `hasEnded` is true, and returns their origins. Their entries
+   * stay.
+   */
   takeRequests(hasEnded: (origin: Origin) => boolean): readonly Origin[] {
     const ended: Origin[] = [];
     if (this.#waitingCount === 0) return ended;

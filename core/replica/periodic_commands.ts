@@ -9,16 +9,22 @@ import type { LeaderTime, StateMachine } from "./state_machine.ts";
 
 type Leader = Pick<RaftNode<unknown>, "heartbeatDueMs">;
 
-/** The schedule of the periodic commands. It follows the heartbeats, so that a leader wakes once for both. */
+/**
+ * Calls the state machine's `maintenance` on the leader, and proposes the commands that it returns.
+ * The calls coincide with heartbeats, so that a leader wakes once for both.
+ */
 export class PeriodicCommands {
   readonly #machine: StateMachine<unknown>;
   readonly #node: Leader;
   readonly #random: Random;
   #dueMs = -Infinity;
-  /** Whether the last call returned a command. The next call then follows at once: more may be due. */
+  /**
+   * Whether the last call of `maintenance` returned a command. The next call then follows at once,
+   * since more may be due.
+   */
   #hadWork = false;
 
-  /** Creates a schedule. It stays empty if the machine has no `maintenance`. */
+  /** Nothing is ever due if the state machine has no `maintenance`. */
   constructor(
     machine: StateMachine<unknown>,
     { node, random }: { readonly node: Leader; readonly random: Random },
@@ -28,17 +34,17 @@ export class PeriodicCommands {
     this.#node = node;
   }
 
-  /** The time of the next call, or infinity if the machine has no `maintenance`. */
+  /** When `maintenance` is next called, or infinity if the state machine does not have it. */
   get dueMs(): number {
     return this.#machine.maintenance === undefined ? Infinity : this.#dueMs;
   }
 
-  /** Makes the next call due at once, instead of at the next heartbeat. */
+  /** Makes the next call of `maintenance` due at once, instead of at the next heartbeat. */
   wake(): void {
     this.#dueMs = -Infinity;
   }
 
-  /** Proposes the command that is due, if the last one has ended. */
+  /** Proposes the maintenance command that is due, unless the previous one is still pending. */
   flush(
     proposals: Pick<Proposals<unknown>, "isOwnPending" | "addOwn">,
     { term, now: { monotonicMs, wallMs }, isShortOfRoom = false, members }: {
@@ -59,7 +65,7 @@ export class PeriodicCommands {
     const time = { term, timeMs: wallMs, isShortOfRoom, random: this.#random, ...members?.() };
     const payload = this.#machine.maintenance?.(time) ?? null;
     this.#hadWork = payload !== null;
-    // The log keeps the array, and the machine may reuse its own.
+    // Copy the payload: the log keeps it, and the state machine may reuse its buffer.
     if (payload !== null) proposals.addOwn(new Uint8Array(payload));
   }
 }

@@ -1,8 +1,8 @@
-// Gives entries the ids of their proposals, and keeps those from older releases, which cannot read them.
+// Adds proposal ids to log entries, and strips them for older releases, which cannot decode them.
 //
-// A link carries ids if its peer reads them. The disk gets them from cluster version 5 on.
-// Leaving an id out is always safe: a node that applies an entry without one draws no conclusion about
-// what it forwarded in that term.
+// Ids are sent to a peer only if it supports them, and written to disk only from cluster version 5
+// on. Omitting an id is always safe: a node that applies an entry without one draws no conclusion
+// about the requests that it forwarded in that term.
 
 import type { Entry, ProposalId, StoredEntry } from "../raft/entry.ts";
 import type { NodeId } from "../raft/ids.ts";
@@ -13,31 +13,43 @@ import { appliedVersionOf, VERSIONS } from "../versions.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { Origin } from "./origin.ts";
 
-/** The id of all that a leader takes itself. It knows those entries by their index and term. */
+/**
+ * The proposal id of every request that was not forwarded. The leader recognizes those entries by
+ * their index and term.
+ */
 const NOT_FORWARDED: ProposalId = { sender: 0, requestId: 0 };
 
-/** The ids in the entries of one replica. */
+/**
+ * Assigns proposal ids to entries, and strips them where the disk format or a peer does not support
+ * them.
+ */
 export class ProposalIds {
   readonly #machine: object;
   readonly #isReadBy: ((peer: NodeId) => boolean) | undefined;
   #mayStore: boolean;
 
-  /** Starts with the log that storage recovered. */
   constructor({ machine, recovered, readsProposalIds }: ReplicaOptions<unknown>) {
     this.#machine = machine;
     this.#isReadBy = readsProposalIds;
-    // The version has begun, although this run has not applied its first entry yet.
+    // An id in the recovered log shows that cluster version 5 is active, even if this run has not
+    // yet applied the entry that activated it.
     this.#mayStore = hasAnyId(recoveredEntries(recovered));
   }
 
-  /** Returns the id for the entry of a request, or undefined if the host carries no ids. */
+  /**
+   * Returns the id for the entry of a request, or undefined if this replica was configured without
+   * proposal ids.
+   */
   idOf(origin: Origin): ProposalId | undefined {
     if (this.#isReadBy === undefined) return undefined;
     if (origin.kind !== "peer") return NOT_FORWARDED;
     return { sender: origin.sender, requestId: origin.requestId };
   }
 
-  /** Returns a batch in the form that the disk may get. */
+  /**
+   * Returns the batch to write, with proposal ids stripped unless the cluster version allows them
+   * on disk.
+   */
   forDisk(batch: PersistBatch | null): PersistBatch | null {
     this.#mayStore ||= appliedVersionOf(this.#machine) >= VERSIONS.proposalIds.state;
     if (batch === null || this.#mayStore) return batch;
@@ -45,7 +57,10 @@ export class ProposalIds {
     return { ...batch, entries: entries.map(withoutId), repairs: repairs.map(withoutId) };
   }
 
-  /** Returns a message in the form that its link may carry now. */
+  /**
+   * Returns the message to send, with proposal ids stripped unless the receiving peer supports
+   * them.
+   */
   readonly forLink = (envelope: Envelope): Envelope => {
     const { to, message } = envelope;
     if (message.type !== "append_request" && message.type !== "entries_response") return envelope;

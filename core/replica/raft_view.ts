@@ -12,7 +12,7 @@ import type { Corruption } from "./messages.ts";
 export class RaftView {
   readonly #node: RaftNode<unknown>;
 
-  /** Creates a view that follows the node. */
+  /** Creates a live view: each property reads the node's current value. */
   constructor(node: RaftNode<unknown>) {
     this.#node = node;
   }
@@ -42,7 +42,10 @@ export class RaftView {
     return this.#node.stepDownReason;
   }
 
-  /** The match index of each follower of this node that lacks entries, unless a snapshot is under way. */
+  /**
+   * The match index of each follower that lacks entries, except followers that are being sent a
+   * snapshot.
+   */
   get laggingFollowers(): ReadonlyMap<NodeId, LogIndex> {
     return this.#node.laggingFollowers;
   }

@@ -2,8 +2,8 @@
 // all writes that were acknowledged before the read arrived. The node serves the read when it has applied
 // that index. Reads that arrive together share one request.
 //
-// A follower asks again if the leader is slow to answer, and every answer still counts. It serves the
-// reads that had arrived when its request was first sent, and no later ones.
+// A follower asks again if the leader is slow to respond, and a late response still counts. Each
+// response serves the reads that had arrived when its request was first sent, and no later ones.
 
 import { invariant } from "../assert.ts";
 import { drawId, type Random } from "../random.ts";
@@ -25,7 +25,7 @@ export type ReadToken =
   }
   | { readonly kind: "peer"; readonly from: NodeId; readonly requestId: number };
 
-/** A request to a leader elsewhere. */
+/** A read index request that this node has sent to the leader, with the reads that it serves. */
 interface ReadIndexQuery {
   readonly requestId: number;
   readonly to: NodeId;
@@ -44,10 +44,16 @@ interface Granted {
 /** Maximum number of pending reads. */
 const PENDING_MAX = 100_000;
 
-/** The id of the read that the replica makes for itself. Hosts count their requests in integers. */
+/**
+ * The request id of the read that the replica makes for itself to catch up. It cannot clash with a
+ * host's ids, which are integers.
+ */
 const OWN_READ: RequestId = -Infinity;
 
-/** The pending reads of one replica. */
+/**
+ * Obtains read indexes for a replica's pending reads, and releases each read once its index is
+ * applied.
+ */
 export class ReadIndexRequests {
   /** The deadline of each pending read. The lists below may contain reads that have ended. */
   readonly #deadlines = new Map<RequestId, number>();
@@ -55,7 +61,7 @@ export class ReadIndexRequests {
   readonly #output: ReplicaOutput<unknown>;
   /** Reads for which no index has been requested. */
   readonly #waiting: Record<ReadMode, RequestId[]> = { linearizable: [], lease: [] };
-  /** The unanswered requests, oldest first. All have gone to the same node. */
+  /** The read index requests that await a response, oldest first. All were sent to the same node. */
   #queries: ReadIndexQuery[] = [];
   #lastSentMs = -Infinity;
   #granted: Granted[] = [];
@@ -102,7 +108,7 @@ export class ReadIndexRequests {
     const asked = this.#queries[0]?.to;
     const isDeposed = asked !== undefined && node.leaderId !== null && node.leaderId !== asked;
     if (isDeposed) this.#abandonQueries();
-    // New reads wait for the answer, so that they share the next request.
+    // New reads wait for the response, so that they share the next request.
     const isAsking = this.#queries.length > 0;
     if (isAsking && host.nowMs - this.#lastSentMs < host.readTimeoutMs) return;
     if (!isAsking && this.#waiting.linearizable.length + this.#waiting.lease.length === 0) return;
@@ -123,8 +129,9 @@ export class ReadIndexRequests {
   }
 
   /**
-   * Sends one request for all reads. If one of them needs a quorum, the request does. Without new reads,
-   * it repeats the last request under its id.
+   * Sends one read index request for all waiting reads. It asks for a quorum check if any of them
+   * needs one, and else accepts a lease. If no new reads wait, it repeats the last request with the
+   * same id.
    */
   #sendQuery(leader: NodeId, nowMs: number): void {
     const linearizable = this.#takeWaiting("linearizable");
@@ -160,7 +167,7 @@ export class ReadIndexRequests {
     this.#granted.push({ index, requestIds, round: { askedAtMs, grantedAtMs, proof } });
   }
 
-  /** Handles a request that this node cannot answer because it is not the leader. */
+  /** Handles a request that this node cannot serve because it is not the leader. */
   onAbandoned(token: ReadToken): void {
     if (token.kind === "clients") this.#waiting[token.mode].push(...token.requestIds);
     else this.#respond(token, null);
@@ -179,11 +186,15 @@ export class ReadIndexRequests {
       this.#abandonQueries();
       return;
     }
-    // The index may be from before the reads of later requests arrived.
+    // The response serves this request and earlier ones only: its index may predate the reads of
+    // later requests.
     for (const query of this.#queries.splice(0, at + 1)) this.#grant(query, granted, timing.nowMs);
   }
 
-  /** Sends the unanswered requests to the next leader if the connection to `peer` closed. */
+  /**
+   * Handles a closed connection to `peer`. The reads whose requests went to it wait for a new
+   * request.
+   */
   onPeerDown(peer: NodeId): void {
     if (this.#queries[0]?.to === peer) this.#abandonQueries();
   }
@@ -213,7 +224,7 @@ export class ReadIndexRequests {
     this.#removeEnded();
   }
 
-  /** Removes ended reads from the lists, which would else grow as long as there is no leader. */
+  /** Removes ended reads from the lists, which would otherwise grow as long as there is no leader. */
   #removeEnded(): void {
     for (const mode of ["linearizable", "lease"] as const) {
       this.#waiting[mode] = this.#takeWaiting(mode);
@@ -239,7 +250,10 @@ export class ReadIndexRequests {
     return waiting;
   }
 
-  /** Abandons the unanswered requests. Their reads wait for the next one, which has another id. */
+  /**
+   * Abandons the requests that await a response. Their reads wait for the next request, which has a
+   * new id.
+   */
   #abandonQueries(): void {
     for (const { mode, requestIds } of this.#queries.splice(0)) {
       this.#waiting[mode].push(...requestIds);

@@ -10,7 +10,6 @@ export class RemovalDetector {
   #isMember = false;
   #wasMember = false;
 
-  /** @param id The id of this node. */
   constructor(id: NodeId) {
     this.#id = id;
   }

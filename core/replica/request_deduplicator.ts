@@ -14,7 +14,10 @@ interface Seen {
   readonly above: Set<number>;
 }
 
-/** The received requests. When it runs out of space, it takes old requests for duplicates. */
+/**
+ * Remembers which forwarded requests were received. It keeps a limited number of ids for each
+ * sender, and treats any older id as a duplicate.
+ */
 export class RequestDeduplicator {
   readonly #senders = new Map<string, Seen>();
 

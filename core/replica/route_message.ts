@@ -1,4 +1,5 @@
-// Passes the messages that replicas exchange beside those of Raft to the parts that handle them.
+// Routes the peer messages that are not part of Raft itself to the components of the replica that
+// handle them.
 
 import { unreachable } from "../assert.ts";
 import type { LogIndex, NodeId } from "../raft/ids.ts";
@@ -6,7 +7,7 @@ import type { Instant } from "../raft/instant.ts";
 import type { NodeStatus, ReplicaMessage } from "../raft/message.ts";
 import type { ReplicaParts } from "./parts.ts";
 
-/** A message, and the moment of its arrival. */
+/** A received message, with the time and the node's state at its arrival. */
 interface Arrival {
   readonly from: NodeId;
   readonly message: ReplicaMessage;
@@ -17,7 +18,7 @@ interface Arrival {
   readonly status: () => NodeStatus;
 }
 
-/** Passes a message to its receiver. */
+/** Passes a message to the component that handles its type. */
 export function routeMessage<Result>(
   parts: ReplicaParts<Result>,
   { from, message, now, stateIndex, status }: Arrival,

@@ -1,4 +1,5 @@
-// Keeps a node that lost its directory from founding or serving a second store.
+// Keeps a node that has lost its data directory from bootstrapping or serving a second store with
+// the same members as the original.
 
 import type { Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
@@ -7,26 +8,32 @@ import { type Fence, judge } from "../identity/verdict.ts";
 import type { Input } from "./messages.ts";
 import type { Replica } from "./replica.ts";
 
-/** Dependencies of a guard. */
+/** The node that a {@linkcode SecondStoreGuard} protects, and the callbacks of its host. */
 export interface SecondStoreGuardOptions {
-  /** The cluster of the node. */
+  /** The id of the node's cluster. */
   readonly clusterId: string;
   /** Identifies the node's data directory; undefined without one. */
   readonly incarnation: string | undefined;
-  /** The replica of the node. */
+  /** The node's replica, from which the guard reads the current members. */
   readonly replica:
     & Pick<Replica<unknown>, "id" | "members" | "configurationIndex">
     & Partial<Pick<Replica<unknown>, "damage">>;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
-  /** Called at most once. The host must record the fence durably and end the node. */
+  /**
+   * Called at most once, when the node must not use its data directory any more. The host must
+   * record that durably and stop the node.
+   */
   readonly onFenced: (fence: Fence) => void;
 }
 
 /**
- * Stands between the peers and a replica. An empty node asks the other members for their rosters, and
- * the guard holds back all messages meanwhile, so that the node neither votes nor wins. A member that
- * appears later shows its roster in the handshake.
+ * Filters the messages from peers to a replica, so that a node with a lost directory cannot form a
+ * second store.
+ *
+ * A node with an empty log first asks the other members for their member lists. The guard holds
+ * back all messages meanwhile, so that the node neither votes nor wins an election. A member that
+ * appears later sends its member list in the handshake.
  */
 export class SecondStoreGuard {
   readonly #options: SecondStoreGuardOptions;
@@ -40,7 +47,7 @@ export class SecondStoreGuard {
     this.#awaited = new Set(this.membersToAsk.map(({ id }) => id));
   }
 
-  /** The roster of the node, with its present directory. */
+  /** This node's member list, with its own current incarnation. */
   get roster(): Roster {
     const { clusterId, incarnation, replica: { id, members } } = this.#options;
     const own = incarnation === undefined ? {} : { incarnation };
@@ -51,23 +58,33 @@ export class SecondStoreGuard {
     };
   }
 
-  /** The members that the host must ask for their rosters; none once the log names members. */
+  /**
+   * The members that the host must ask for their member lists. Empty once the log has a
+   * configuration, or if the node is corrupt or fenced.
+   */
   get membersToAsk(): readonly Member[] {
     const { id, members, configurationIndex, damage } = this.#options.replica;
-    // Damage may have taken the configuration from a directory that has data.
+    // A directory with data may have lost its configuration to corruption, so a corrupt node is not
+    // empty.
     const isEmpty = configurationIndex === 0 && damage?.isWhole !== false;
     if (!isEmpty || this.#isFenced) return [];
     return members.filter((member) => member.id !== id);
   }
 
-  /** Passes the message of a peer on to the replica: at once, later or never. */
+  /**
+   * Passes a peer's message to the replica. It is held back while member lists are awaited, and
+   * dropped if the node is fenced.
+   */
   onMessage(input: Input): void {
     if (this.#isFenced) return;
     if (this.#awaited.size > 0) this.#held.push(input);
     else this.#options.push(input);
   }
 
-  /** Takes the response from the URL of a member that was asked; null if it gave none in time. */
+  /**
+   * Handles the member list from the URL of a member that was asked, and may fence the node.
+   * `answer` is null if none came in time.
+   */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
     const verdict = answer && judge({ kind: "roster", own: this.roster, member, answer });
     if (verdict?.action === "fence") return this.fence(verdict.reason);
@@ -75,13 +92,16 @@ export class SecondStoreGuard {
     if (this.#awaited.size === 0) this.onWaitOver();
   }
 
-  /** Stops waiting for responses. */
+  /** Stops waiting for member lists, and delivers the messages that were held back. */
   onWaitOver(): void {
     this.#awaited.clear();
     for (const input of this.#held.splice(0)) this.onMessage(input);
   }
 
-  /** Takes the roster of a peer that has proven its identity. Returns whether the two may link. */
+  /**
+   * Checks the member list of an authenticated peer, and may fence the node. Returns whether the
+   * two may link.
+   */
   onRoster(peer: Roster): boolean {
     const own = { ...this.roster, index: this.#options.replica.configurationIndex };
     const { action, reason } = judge({ kind: "handshake", own, peer });
@@ -89,7 +109,7 @@ export class SecondStoreGuard {
     return reason === "no_proof";
   }
 
-  /** Fences the node: it gets no further message. */
+  /** Fences the node: the replica gets no further messages, and `onFenced` is called. */
   fence(fence: Fence): void {
     if (this.#isFenced) return;
     this.#isFenced = true;

@@ -1,6 +1,6 @@
 // Fetches a snapshot from any member, chunk by chunk. It is needed when no member has the missing
-// entries any more. One member is asked at a time, since storage receives one snapshot at a time. The next
-// member follows if that one has no snapshot or does not respond.
+// entries any more. One member is asked at a time, since storage receives one snapshot at a time.
+// If that member has no snapshot or does not respond, the next one is asked.
 
 import { INDEX_ZERO, type NodeId } from "../raft/ids.ts";
 import type { SnapshotOffset } from "../raft/repair_message.ts";
@@ -12,7 +12,7 @@ const ATTEMPTS_MAX = 5;
 /** The member that sends the snapshot. */
 interface Source {
   readonly id: NodeId;
-  /** Its snapshot, or null before the first chunk. */
+  /** The snapshot that the member is sending, or null before the first chunk. */
   readonly meta: SnapshotMeta | null;
   offsetBytes: number;
   attempts: number;
@@ -20,12 +20,12 @@ interface Source {
   dueMs: number;
 }
 
-/** The snapshot that this node fetches. */
+/** Tracks the download of a snapshot for a repair: which member to ask, for which chunk, and when. */
 export class SnapshotFetcher {
   readonly #repeatMs: number;
   #source: Source | null = null;
 
-  /** @param repeatMs Time until the first repetition of an unanswered request. */
+  /** @param repeatMs Time until the first repetition of a request that got no response. */
   constructor(repeatMs: number) {
     this.#repeatMs = repeatMs;
   }
@@ -51,7 +51,8 @@ export class SnapshotFetcher {
     if (source === null) return false;
     const isSame = source.id === from && source.meta?.last.index === meta.last.index;
     if (isSame) return offsetBytes === source.offsetBytes;
-    // A late response of an earlier member is welcome as long as the present one has sent nothing.
+    // Accept a late response from a member that was asked earlier, as long as the current one has
+    // sent nothing.
     const mayBegin = source.id === from || source.meta === null;
     if (!mayBegin || offsetBytes !== 0) return false;
     this.#source = { ...source, id: from, meta, offsetBytes, attempts: 0 };
@@ -75,7 +76,7 @@ export class SnapshotFetcher {
     return offsetOf(source);
   }
 
-  /** Cancels the fetch, or only one from `peer` if it is given. */
+  /** Cancels the download. If `peer` is given, does so only if that peer is the source. */
   cancel(peer?: NodeId): void {
     if (peer === undefined || this.#source?.id === peer) this.#source = null;
   }
@@ -93,7 +94,7 @@ function offsetOf({ meta, offsetBytes }: Source): SnapshotOffset {
   return { index: meta?.last.index ?? INDEX_ZERO, offsetBytes };
 }
 
-/** Returns the member after `id`, in a circle. */
+/** Returns the member after `id`, wrapping around at the end of the list. */
 function memberAfter(id: NodeId | undefined, members: readonly NodeId[]): NodeId | null {
   const at = id === undefined ? -1 : members.indexOf(id);
   return members[(at + 1) % members.length] ?? null;

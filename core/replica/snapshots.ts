@@ -21,7 +21,10 @@ interface SnapshotRequest {
 /** Maximum number of pending requests. */
 const REQUESTS_MAX = 100;
 
-/** The snapshots of one replica. */
+/**
+ * Takes a replica's snapshots, compacts its log after each, and completes operators' requests for
+ * them.
+ */
 export class Snapshots {
   readonly #node: RaftNode<unknown>;
   readonly #machine: StateMachine<unknown>;
@@ -32,8 +35,8 @@ export class Snapshots {
   /** A captured state whose last entry is not on this disk yet. */
   #captured: StateSnapshot | null = null;
   /**
-   * Whether a follower has needed a newer snapshot than the newest, which may be damaged. This outlasts
-   * the leadership, since a leader hands over before it stops.
+   * Whether a follower has needed a newer snapshot than the newest one, which may be corrupt. The
+   * flag stays set when the leadership ends, since a leader hands over before it shuts down.
    */
   #wasNeeded = false;
 
@@ -60,14 +63,18 @@ export class Snapshots {
   }
 
   /**
-   * Whether the running snapshot only shortens the log. It began once the disk held its entries, so the
-   * next start finds the same state without it.
+   * Whether the snapshot in progress may be abandoned at shutdown, because it only shortens the
+   * log. It began after its entries were on disk, so the next start reaches the same state without
+   * it.
    */
   get isDispensable(): boolean {
     return !this.#wasNeeded && !this.#policy.isShortOfRoom && !this.#policy.wastesSpace;
   }
 
-  /** Adds an operator's request. A snapshot that began earlier does not fulfil it, the next one does. */
+  /**
+   * Adds an operator's request. It completes once a stored snapshot includes the entry at
+   * `request.index`; a snapshot in progress that ends before that entry does not count.
+   */
   add(requestId: RequestId, request: SnapshotRequest): void {
     if (this.#requests.size >= REQUESTS_MAX) return this.#fail(requestId, "overloaded");
     this.#requests.set(requestId, request);
@@ -113,7 +120,10 @@ export class Snapshots {
     this.#compact(this.#policy.onFailed(nowMs));
   }
 
-  /** Handles a snapshot that would not load. The node keeps its log and its older snapshots. */
+  /**
+   * Handles a snapshot that the state machine could not restore. The node keeps its log and its
+   * older snapshots.
+   */
   onUnloadable(): void {
     this.#failAll("snapshot_unloadable");
     this.#node.onSnapshotFailed();

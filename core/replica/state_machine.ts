@@ -22,24 +22,34 @@ export interface StateMachine<Result> {
   frees?(payload: Uint8Array): boolean;
 
   /**
-   * Whether a command takes a small part of a second to apply, in any state. While another one is pending,
-   * followers give a silent leader the whole election timeout. Without this method, no command is quick.
+   * Whether a command always applies in a small fraction of a second, whatever the state. While a
+   * command that is not quick is pending, followers wait the full election timeout for a silent
+   * leader. Without this method, no command counts as quick.
    */
   isQuick?(payload: Uint8Array): boolean;
 
-  /** The earliest time of a quorum's clocks at which a command becomes due. Default: never. */
+  /**
+   * The earliest time at which a maintenance command becomes due, as measured by the clocks of a
+   * quorum. Default: never.
+   */
   readonly nextDeadlineMs?: number;
 
-  /** Recognizes the commands that clients send again. Without it, the leader appends every copy. */
+  /** Recognizes retries of a command. If omitted, the leader appends every retry as a new entry. */
   readonly copies?: CommandCopies<Result>;
 
   /** The smallest quota of a member that the state has recorded. Default: none. */
   readonly quotaBytes?: number;
 
-  /** Decides whether the state has memory for a client's command. Without it, no quota holds. */
+  /**
+   * Decides whether the state has memory for a client's command. Without this method, no quota is
+   * enforced.
+   */
   admit?(payload: Uint8Array, limit: MemoryLimit): Admission;
 
-  /** Whether this quota would leave the state no room to grow. Without it, any quota is enough. */
+  /**
+   * Whether the state would be full under this memory quota. Without this method, any quota is
+   * enough.
+   */
   isFullAt?(quotaBytes: number): boolean;
 
   /** The approximate size of a snapshot. Default: the size of the last one. */
@@ -77,13 +87,17 @@ export interface StateMachine<Result> {
   restorer(): StateRestorer;
 
   /**
-   * Begins to check a snapshot. The verifier refuses what a restorer would, and leaves the state as it
-   * is. A node keeps a snapshot only after this check; without this method, it trusts the digest.
+   * Begins to check a snapshot. The verifier refuses the same bytes as a restorer, but leaves the
+   * state unchanged. A node keeps a snapshot only after this check; without this method, it trusts
+   * the digest.
    */
   verifier?(): StateRestorer;
 }
 
-/** The leader's time, and what it knows of the members then. */
+/**
+ * The argument of `StateMachine.maintenance`: the leader's clock, and what it currently knows about
+ * the members.
+ */
 export interface LeaderTime {
   /** The leader's term. */
   readonly term: number;
@@ -91,17 +105,26 @@ export interface LeaderTime {
   readonly timeMs: number;
   /** Whether the leader's disk is nearly full, so that the state should shrink. */
   readonly isShortOfRoom?: boolean;
-  /** The newest version of the state that all members agree to; 0 if one has not said so. */
+  /** The newest version of the state that all members agree to; 0 if a member's report is missing. */
   readonly stateVersion?: number;
-  /** The newest version of a program's machine that all members declare; 0 if one has not said so. */
+  /**
+   * The newest version of a custom state machine that all members declare; 0 if a member's report
+   * is missing.
+   */
   readonly machineVersion?: number;
-  /** The time of a quorum's clocks; null if too few members have reported theirs. */
+  /**
+   * The latest time that the clocks of a quorum have reached; null if too few members have reported
+   * theirs.
+   */
   readonly quorumTime?: QuorumTime | null;
   /** The quota that the leader enforces. */
   readonly quotaBytes?: number;
   /** The quotas of all members, ordered by id. */
   readonly quotas?: readonly ReportedQuota[] | undefined;
-  /** The leader's random numbers. They reach the state only within a command. */
+  /**
+   * The leader's source of random numbers. To stay deterministic, they may reach the state only
+   * inside a command.
+   */
   readonly random?: Random;
 }
 
@@ -109,21 +132,27 @@ export interface LeaderTime {
 export interface ReportedQuota {
   /** The id of the member. */
   readonly id: string;
-  /** Its quota; 0 if it has none or none that counts, null if the leader does not know. */
+  /**
+   * The member's memory quota. 0 if it has none or its quota is ignored, and null if the leader
+   * does not know it.
+   */
   readonly bytes: number | null;
 }
 
-/** The memory that a state may take. */
+/** The memory limit against which `StateMachine.admit` checks a command. */
 export interface MemoryLimit {
   /** The smallest quota of a member. */
   readonly quotaBytes: number;
-  /** The growth of the commands that are admitted and not applied. */
+  /**
+   * The most bytes by which the commands that are admitted, but not applied yet, will grow the
+   * state.
+   */
   readonly pendingBytes: number;
 }
 
 /**
- * The decision about a command.
- * - A number admits it: the most bytes by which it grows the state.
+ * Whether a command may be appended under the memory quota.
+ * - A number: the command is admitted, and grows the state by at most this many bytes.
  * - `wait`: pending commands or `maintenance` must end first. Later commands wait behind it.
  * - `refuse`: the state is full.
  */
@@ -133,19 +162,30 @@ export type Admission = number | "wait" | "refuse";
 export interface QuorumTime {
   /** The time in milliseconds since 1970. */
   readonly timeMs: number;
-  /** A revision that was committed before the clocks were read. They may have been corrected since. */
+  /**
+   * A revision that was committed before the clocks were read. The time says nothing about later
+   * revisions, since the clocks may have been corrected in between.
+   */
   readonly revision: number;
 }
 
-/** Lets a copy of a command wait for the entry of the first one. No method throws. */
+/**
+ * Recognizes a retry ("copy") of a pending command, so that it waits for the original's log entry
+ * instead of being appended again. No method may throw.
+ */
 export interface CommandCopies<Result> {
-  /** Returns a natural number that all copies share, or null if a copy would take effect again. */
+  /**
+   * Returns a non-negative integer that is the same for a command and all its retries, or null if a
+   * retry would take effect again.
+   */
   hashOf(payload: Uint8Array): number | null;
 
-  /** Whether a command repeats an earlier one with the same hash, and may have its result. */
+  /**
+   * Whether `payload` is a retry of `first`, which has the same hash, and so may share its result.
+   */
   isCopy(payload: Uint8Array, first: Uint8Array): boolean;
 
-  /** Returns the result of a copy, given that of the first command. */
+  /** Returns the result to give to a retry, given the result of the original command. */
   replayOf(result: Result): Result;
 }
 

@@ -1,11 +1,11 @@
-// Decodes a snapshot while it is written.
+// Checks that a snapshot can be restored, by decoding it while it is written.
 
 import type { StateMachine } from "./state_machine.ts";
 
 /**
- * Passes on the slices of a machine's snapshot. The iteration ends only if the machine can restore them.
+ * Yields the slices of a snapshot unchanged, and feeds each to the state machine's verifier.
  *
- * @throws {DecodeError} if it cannot
+ * @throws {DecodeError} if the state machine could not restore the snapshot
  */
 export function* verifiedSlices(
   slices: Iterable<Uint8Array>,

@@ -15,7 +15,10 @@ interface Traced {
   readonly ackedAtMs: Map<NodeId, number>;
 }
 
-/** The traced entries that are not applied yet. */
+/**
+ * Records when each traced entry is appended, synced, acknowledged and committed, until it is
+ * applied.
+ */
 export class WriteTimings {
   readonly #traced = new Map<LogIndex, Traced>();
 
