@@ -3,15 +3,15 @@
 
 /** A violated invariant: an error in this code. A caller must not catch it to continue. */
 export class InvariantViolation extends Error {
-  /** The name of the class. */
+  /** Always `"InvariantViolation"`. */
   override readonly name: string = "InvariantViolation";
   /** The values that violate the rule, for a bug report. */
   readonly detail: unknown;
 
   /**
-   * Takes the violated rule.
+   * Creates the error for a violated rule.
    *
-   * @param rule The rule as it should be ("the commit index never decreases").
+   * @param rule The invariant, stated as what should hold ("the commit index never decreases").
    */
   constructor(rule: string, detail?: unknown) {
     super(detail === undefined ? rule : `${rule}: ${JSON.stringify(detail)}`);

@@ -1,6 +1,6 @@
 /**
- * Suggests a known word for a mistyped one. It is an internal entry point of its own, since
- * `internal.ts` would delay the start of every command.
+ * Suggests a known word for a mistyped one. This is a separate entry point because importing all of
+ * `internal.ts` would slow down the start of every CLI command.
  *
  * @module
  */
@@ -18,7 +18,10 @@ export function closestString(word: string, known: readonly string[]): string | 
   return best?.candidate;
 }
 
-/** Returns the number of letters to change, add, remove or swap with their neighbour. */
+/**
+ * Returns the edit distance of two strings: how many letters must be changed, added, removed or
+ * swapped with their neighbour to turn `a` into `b`.
+ */
 export function levenshteinDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, index) => index);

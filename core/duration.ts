@@ -1,11 +1,14 @@
 /**
- * Parses durations as people write them, for flags, settings and requests. It is an internal entry
- * point of its own, since `internal.ts` would delay the start of every command.
+ * Parses durations as people write them, for flags, settings and requests. This is a separate entry
+ * point because importing all of `internal.ts` would slow down the start of every CLI command.
  *
  * @module
  */
 
-/** The milliseconds in each unit. A day has 24 hours and a year 365 days. Months differ too much. */
+/**
+ * The milliseconds in each unit. A day has 24 hours and a year 365 days. There is no unit for
+ * months, since their lengths vary too much.
+ */
 export const UNIT_MS = {
   millisecond: 1,
   second: 1_000,
@@ -34,9 +37,10 @@ const UNITS: ReadonlyMap<string, number> = new Map(
 
 /**
  * Parses a duration such as `500ms`, `1.5h`, `1h30m`, `90 min`, `an hour` or `PT10M` into
- * milliseconds. Returns null for anything else, also for `1h30` and `1M`, which have two readings.
+ * milliseconds. Returns null for anything else, also for `1h30` and `1M`, which are ambiguous.
  *
- * @param bareUnitMs The unit of a number alone. Without it, a number needs its unit.
+ * @param bareUnitMs The unit, in milliseconds, of a number that is given without one. If omitted,
+ *   such a number is rejected.
  */
 export function parseDuration(given: string, bareUnitMs?: number): number | null {
   const text = given.trim();
@@ -47,14 +51,20 @@ export function parseDuration(given: string, bareUnitMs?: number): number | null
   return durationMs <= Number.MAX_SAFE_INTEGER ? Math.round(durationMs * 1_000) / 1_000 : null;
 }
 
-/** Turns `P1DT30M` of ISO 8601 into `1d30m`. Before the `T`, an `M` is a month, and stays. */
+/**
+ * Turns `P1DT30M` of ISO 8601 into `1d30m`. Before the `T`, an `M` means months. It stays
+ * upper-case, so that `sumOfParts` rejects it.
+ */
 function withoutIsoMarks(text: string): string {
   if (!text.startsWith("P")) return text;
   const end = text.includes("T") ? text.indexOf("T") : text.length;
   return text.slice(1, end) + text.slice(end + 1).toLowerCase();
 }
 
-/** Returns NaN unless the text consists of amounts with ever smaller units. */
+/**
+ * Adds up amounts such as `1h30m`, in milliseconds. Returns NaN if the text is malformed, or if a
+ * unit is not smaller than the one before it.
+ */
 function sumOfParts(text: string): number {
   const part = /(\d{1,15}(?:\.\d{1,3})?|\.\d{1,3}|an? ) ?([a-z]{1,12})(?:,? and |, ?| )?/iy;
   let sumMs = 0;

@@ -11,36 +11,44 @@ import type { StateRestorer } from "./replica/state_machine.ts";
  * The durable state of a node: log, term, vote and snapshots.
  *
  * The host calls `append`, `reclaimRoom`, `compact` and `installSnapshot` one at a time; other
- * calls may run beside them. If a call fails with another error than {@linkcode StorageFullError}
- * or `DecodeError`, the host must stop the node, since the state on disk is unknown.
+ * calls may run concurrently with them. If a call fails with another error than
+ * {@linkcode StorageFullError} or `DecodeError`, the host must stop the node, since the state on
+ * disk is unknown.
  */
 export interface Storage {
-  /** The state at opening. The host reads it before the first write, which frees it. */
+  /**
+   * The state that was recovered when the storage was opened. The host must read it before the
+   * first write, which frees its memory.
+   */
   readonly recovered: DurableState;
 
   /** Writes a batch. Resolves only after it would survive a power failure. */
   append(batch: PersistBatch): Promise<void>;
 
-  /** The entry that `recordApplied` had recorded at opening; none if null or not given. */
+  /**
+   * The position that `recordApplied` had last stored when the storage was opened. Null or absent
+   * if there is none.
+   */
   readonly lastApplied?: LogPosition | null;
 
   /**
-   * Records the last applied entry. Resolves once the record would survive a power failure, or, on a
-   * full disk, once there is none. It may run beside all other calls, also of itself; the last one
-   * counts. Without this method a node needs a leader after each start to serve stale reads.
+   * Stores the position of the last applied entry. Resolves once that record would survive a power
+   * failure or, if the disk is full, once no record is left. It may run concurrently with any call,
+   * including itself; the last call wins. Without this method, a node needs a leader after each
+   * start before it can serve stale reads.
    */
   recordApplied?(applied: LogPosition): Promise<void>;
 
   /**
-   * Rejects if the log was deleted or replaced since the first call. All later calls of the store then fail
-   * too. It may run beside them.
+   * Rejects if the log's files were deleted or replaced since the first call of this method. All
+   * later calls on this storage then fail too. It may run concurrently with other calls.
    */
   checkInPlace?(): Promise<void>;
 
-  /** The version of the state that a release must read to open the log; 1 if not given. */
+  /** The state version that a release must support in order to open this log. Default: 1. */
   readonly stateVersion?: number;
 
-  /** Raises that version. It is durable before the next batch is. */
+  /** Raises `stateVersion`. The new value becomes durable before the next batch does. */
   raiseStateVersion?(version: number): void;
 
   /**
@@ -49,7 +57,10 @@ export interface Storage {
    */
   readonly isShortOfRoom: boolean;
 
-  /** Tries to reserve space again; returns whether the disk had enough. */
+  /**
+   * Tries to restore the reserved disk space after the disk was full. Returns whether there was
+   * enough free space.
+   */
   reclaimRoom(): Promise<boolean>;
 
   /** Removes entries up to and including `through`; some may stay. */
@@ -57,12 +68,12 @@ export interface Storage {
 
   /**
    * Writes a snapshot of the state machine and makes it durable. It writes one slice at a time and
-   * pauses between them, so that other work is not delayed. Only the last snapshot before it is
-   * kept.
+   * pauses between them, so that other work is not delayed. Of the older snapshots, only the newest
+   * is kept.
    *
    * @param slices The state's bytes, produced lazily.
-   * @param isUrgent Whether to finish soon even if that delays other work, such as by leaving out the
-   *   pauses. It is called for each slice; never if not given.
+   * @param isUrgent Whether to finish soon even if that delays other work, such as by leaving out
+   *   the pauses. It is called for each slice. Default: not urgent.
    * @throws {DecodeError} if `slices` throws it; nothing has changed then
    */
   saveSnapshot(
@@ -95,8 +106,8 @@ export interface Storage {
    * the last entry that the snapshot covers.
    *
    * @returns false if the digest does not match. The received bytes are then deleted.
-   * @throws {DecodeError} if the verifier refuses the bytes, or the store gives up on a snapshot that
-   *   keeps arriving damaged; they are deleted, and nothing else changes
+   * @throws {DecodeError} if the verifier refuses the bytes, or the storage gives up on a snapshot
+   *   that keeps arriving corrupt; the received bytes are deleted, and nothing else changes
    */
   installSnapshot(meta: SnapshotMeta, verifier?: StateRestorer): Promise<boolean>;
 
@@ -113,25 +124,34 @@ export interface TransportEvents {
   /** Reports that a connection broke or was refused. The peer may still be running. */
   readonly onPeerDown: (peer: NodeId, reason: string) => void;
   /**
-   * Reports, again and again, that a part of a message has arrived and the rest takes a while. The part
-   * has reached this node if it is `inbound`, else the peer.
+   * Called repeatedly while a large message is in transit, when a part of it has arrived. With
+   * `inbound` the part has reached this node, and with `outbound` the peer.
    */
   readonly onPartArrived?: (peer: NodeId, direction: "inbound" | "outbound") => void;
-  /** Reports that an earlier process of this node is still running, so that this one must stop. */
+  /**
+   * Called when `peer` refuses this process because an earlier process with the same node id is
+   * still running. This process must then stop.
+   */
   readonly onRunsTwice?: (peer: NodeId) => void;
-  /** Reports a refused node that claims this id, at most once for each reason. */
+  /**
+   * Called when this node has refused an incoming connection that claims the id `peer`, at most
+   * once for each id and reason.
+   */
   readonly onPeerRefused?: (peer: string, reason: string) => void;
 }
 
-/** A peer, with addresses beside its URL in the configuration. */
+/** A member to connect to, with instructions for dialing it in addition to its configured URL. */
 export interface Peer extends Member {
-  /** Further URLs to dial; none if not given. The handshake checks which node answers. */
+  /** Further URLs to dial; none if not given. The handshake checks which node responds. */
   readonly otherUrls?: readonly string[];
-  /** Whether this node must dial, since the peer does not know its URL; false if not given. */
+  /**
+   * True if the peer does not know this node's current URL, so that this node must dial it.
+   * Default: false.
+   */
   readonly isUnaware?: boolean;
   /**
-   * Whether the only link to accept is one that this node dialed at `url`; false if not given. Such
-   * a link proves that the URL leads to the process at its other end.
+   * If true, only a link that this node has dialed at `url` is accepted. Such a link proves that
+   * the URL leads to the process at its other end. Default: false.
    */
   readonly mustBeDialed?: boolean;
 }
@@ -139,8 +159,9 @@ export interface Peer extends Member {
 /** Connections to the other members. They may lose, delay, duplicate and reorder messages. */
 export interface Transport {
   /**
-   * Connects to `peers`, without this node itself, and disconnects all others. A peer with a known
-   * incarnation is refused if it connects with another.
+   * Connects to `peers`, without this node itself, and disconnects all others. A peer whose
+   * incarnation (the id of its data directory) is known is refused if it connects with a different
+   * one.
    */
   setPeers(peers: readonly Peer[]): void;
 
@@ -160,6 +181,6 @@ export interface Transport {
 
 /** The disk is full. Nothing of the batch was written, and storage can still be used. */
 export class StorageFullError extends Error {
-  /** The name of the class. */
+  /** Always `"StorageFullError"`. */
   override readonly name = "StorageFullError";
 }

@@ -1,6 +1,6 @@
 /**
- * All limits of the store, and the relations between them. It is an internal entry point of its own,
- * since `mod.ts` would bring all of Raft into a client.
+ * All limits of the store, and the relations between them. This is a separate entry point because
+ * importing `mod.ts` would bring all of Raft into a client's bundle.
  *
  * @module
  */
@@ -25,13 +25,19 @@ export const LIMITS: {
   readonly commitRangeKeysMax: number;
   /** Most bytes of the keys that one transaction may delete by ranges. */
   readonly commitRangeKeyBytesMax: number;
-  /** Most bytes that one transaction may compare: the size of the operand for each key. */
+  /**
+   * Most bytes that one transaction may compare. A comparison counts the size of its operand once
+   * for each key that it covers.
+   */
   readonly commitCompareBytesMax: number;
   /** Most bytes of keys and values in the response to one transaction. */
   readonly commitAnswerBytesMax: number;
   /** Most records in the response to one transaction. */
   readonly commitAnswerRecordsMax: number;
-  /** Largest encoded command in bytes, without the ends of ranges that a request only implies. */
+  /**
+   * Largest encoded command in bytes. Range ends that a request only implies, and does not spell
+   * out, are not counted.
+   */
   readonly commandBytesMax: number;
   /** Largest command or result of any state machine that fits in a message, in bytes. */
   readonly payloadBytesMax: number;
@@ -51,27 +57,39 @@ export const LIMITS: {
   readonly listItemsMax: number;
   /** A page ends early once its keys and values pass this many bytes. */
   readonly listBytesMax: number;
-  /** Most sessions, which are a part of the replicated state. */
+  /** Most client sessions. They are limited because they are part of the replicated state. */
   readonly sessionsMax: number;
-  /** Most responses stored for one session, and most of its concurrent requests. */
+  /**
+   * Most responses that one session caches for retries. It is also the most requests that a session
+   * may have in flight.
+   */
   readonly sessionAnswersMax: number;
-  /** Most bytes of keys and values in all stored responses, without those of the session in use. */
+  /**
+   * Most bytes of keys and values in the cached responses of all sessions. Older sessions are
+   * evicted to stay within it, but never the session in use.
+   */
   readonly sessionsBytesMax: number;
   /** Longest idempotency key in bytes. */
   readonly idempotencyKeyBytesMax: number;
-  /** Most idempotency keys, which are a part of the replicated state. */
+  /** Most stored idempotency keys. They are limited because they are part of the replicated state. */
   readonly idempotencyKeysMax: number;
   /** Most bytes of idempotency keys, and of keys and values in their stored responses. */
   readonly idempotencyBytesMax: number;
-  /** Longest time for which an idempotency key is stored, in milliseconds of the log's time. */
+  /**
+   * Longest time for which an idempotency key is stored, in milliseconds. Time is measured by the
+   * timestamps of log entries.
+   */
   readonly idempotencyAgeMsMax: number;
   /** Longest time to live of a lease in milliseconds. */
   readonly leaseTtlMsMax: number;
-  /** Most keys of one lease, which are deleted together. */
+  /** Most keys attached to one lease. They are all deleted at once when the lease ends. */
   readonly leaseKeysMax: number;
   /** Most bytes of the keys of one lease. */
   readonly leaseKeyBytesMax: number;
-  /** Time without a request after which a session ends, in milliseconds of the log's time. */
+  /**
+   * Time without a request after which a session ends, in milliseconds. Time is measured by the
+   * timestamps of log entries.
+   */
   readonly sessionIdleMsMax: number;
 } = {
   keyBytesMax: 2_048,

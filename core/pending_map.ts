@@ -1,18 +1,22 @@
 // A map for many short-lived entries, such as pending requests.
 //
-// Whenever deleted entries have filled the table of a `Map`, it moves the others to a new table, and the
-// old table refers to the new one. If one table is in the old generation of V8's heap, all later ones and
-// their values stay in memory until the next full garbage collection.
+// A plain `Map` keeps too much memory under this load. Whenever deleted entries have filled its
+// hash table, V8 moves the live ones to a new table, and the old table refers to the new one. Once
+// one table is in the old generation of the heap, all later tables and their values stay in memory
+// until the next full garbage collection.
 
 /** The number of slots. A map with more entries works, but stores the older ones in a `Map`. */
 const SLOTS = 1_024;
 
-/** Values by number. Consecutive numbers have different slots. */
+/**
+ * A map from integer keys to objects, backed by a fixed array of slots. It works best with
+ * consecutive keys, which fall into different slots.
+ */
 export class PendingMap<Key extends number, Value extends object> {
   /** The last key of each slot, or -1. */
   readonly #keys: number[] = new Array(SLOTS).fill(-1);
   readonly #values: (Value | undefined)[] = new Array(SLOTS).fill(undefined);
-  /** Entries whose slots later ones have taken. */
+  /** The overflow: entries whose slot was taken by a later key. */
   readonly #displaced = new Map<Key, Value>();
   #size = 0;
 

@@ -25,8 +25,8 @@ export function pcg32(seed: number | bigint): Random {
 
   /** state = state * 6364136223846793005 + 1442695040888963407, modulo 2^64. */
   const advance = () => {
-    // The product of the low halves, from 16-bit pieces: JavaScript multiplies 32 bits exactly, not
-    // 64.
+    // The product of the low halves, computed from 16-bit parts, since a JavaScript number holds a
+    // 32-bit product exactly but not a 64-bit one.
     const low0 = low & 0xffff;
     const low1 = low >>> 16;
     const middle = low1 * FACTOR_LOW_0 + ((low0 * FACTOR_LOW_0) >>> 16);
@@ -41,7 +41,8 @@ export function pcg32(seed: number | bigint): Random {
 
   advance();
   return () => {
-    // Bits 27 to 58 of (state >> 18) ^ state, turned by the topmost five.
+    // Bits 27 to 58 of (state >> 18) ^ state, rotated right by the value of the state's top five
+    // bits.
     const shiftedHigh = ((high >>> 18) ^ high) >>> 0;
     const shiftedLow = (((low >>> 18) | (high << 14)) ^ low) >>> 0;
     const shifted = ((shiftedLow >>> 27) | (shiftedHigh << 5)) >>> 0;

@@ -1,5 +1,5 @@
 /**
- * Decides when a trouble that lasts is logged again.
+ * Decides when to log a persistent problem again.
  *
  * @module
  */
@@ -7,10 +7,13 @@
 const PAUSE_MS_FIRST = 10_000;
 const PAUSE_MS_MAX = 3_600_000;
 
-/** After this time without the trouble, its next occurrence counts as the first. */
+/** If the problem has not occurred for this long, its next occurrence is logged like the first. */
 const QUIET_MS_MIN = 300_000;
 
-/** The pauses between the lines about one trouble. They double from ten seconds to an hour. */
+/**
+ * Limits how often one recurring problem is logged. The pause between two log lines doubles from
+ * ten seconds up to an hour.
+ */
 export class Reminder {
   #pauseMs = PAUSE_MS_FIRST;
   #dueMs = -Infinity;

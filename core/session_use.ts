@@ -1,22 +1,28 @@
 /**
- * Decides when the owner of a session leaves it. A write cannot move to a new session once an attempt
- * may have been applied, so it must not begin in one that the store may have dropped.
+ * Decides when a client replaces an idle session by a new one. A write cannot switch sessions once
+ * one of its attempts may have been applied, so it must not start in a session that the store may
+ * already have dropped.
  *
  * @module
  */
 
-/** The clocks of a session's owner. */
+/** The two clocks by which the idle time of a session is measured. */
 export interface SessionClock {
   /** Returns the monotonic time, which stands still while the machine sleeps. */
   nowMs(): number;
-  /** Returns the date, which may be set back. */
+  /** Returns the wall-clock time, which may jump backwards. */
   dateMs(): number;
 }
 
-/** Far below the hour after which a session expires: newer sessions may displace it sooner. */
+/**
+ * The longest idle time after which a session is still reused. It is far below the hour after which
+ * a session expires, because newer sessions may evict it sooner.
+ */
 const PAUSE_MS_MAX = 60_000;
 
-/** The last time at which the store is known to have had a session. */
+/**
+ * Tracks when the store last confirmed a session, to tell whether the session is still safe to use.
+ */
 export class SessionUse {
   readonly #clock: SessionClock;
   #nowMs = 0;
@@ -28,7 +34,7 @@ export class SessionUse {
     this.confirm();
   }
 
-  /** Whether a new write needs a new session. */
+  /** Whether the session has been idle for so long that a new write must open another one. */
   get isStale(): boolean {
     return this.#clock.nowMs() - this.#nowMs > PAUSE_MS_MAX ||
       this.#clock.dateMs() - this.#dateMs > PAUSE_MS_MAX;

@@ -1,12 +1,17 @@
 // Long work as a generator, so that a node can pause between its steps.
 
-/** A computation in steps. It yields the work of each. The unit of work is the visit of one key. */
+/**
+ * A computation that can be paused between its steps. Each step yields the amount of work that it
+ * did, where one unit is the cost of visiting one key.
+ */
 export type Steps<Result> = Generator<number, Result, undefined>;
 
-/** The work of a usual step, which takes less than a millisecond. */
+/** The units of work in a typical step, which takes less than a millisecond. */
 export const STEP_WORK = 1_024;
 
-/** Returns the work of translating so many bytes from one format to another. */
+/**
+ * Returns the units of work that it costs to convert `sizeBytes` bytes from one format to another.
+ */
 export function workOfBytes(sizeBytes: number): number {
   return sizeBytes / 8;
 }

@@ -1,22 +1,25 @@
-// The versions of the state, and of the peer protocol that goes with each.
+// The versions of the replicated state ("cluster versions"), and the peer protocol version of each.
 //
 // A version of the state says which entries the log may hold, what they mean, and how snapshots are
-// written. It never decreases. An older release skips a command that it does not know, and the handshake
-// is the only place to refuse that release. So each version of the state has a new version of the protocol.
+// written. It never decreases. An older release skips a command that it does not know, and the
+// handshake is the only place to refuse that release. So each state version comes with a new
+// version of the peer protocol.
 //
 // A cluster that is held below a version keeps the older behaviour:
 // - Below 3, `expireIn` acts like `ttl`, and expiry follows the leader's clock. The leader's own quota
 //   applies, and cached responses are not evicted to fit it.
-// - Below 5, a write fails with `leadership_lost` if a new leader's entries came from the disk of a restarted
-//   node. An expected index of the membership can fail once after a node has loaded a snapshot.
+// - Below 5, a write fails with `leadership_lost` if a new leader's entries came from the disk of a
+//   restarted node. A membership change with an expected index can be refused once after a node has
+//   loaded a snapshot.
 // - Below 6, a node deletes only the backups that it has written since its start.
-// - Below 7, a program's machine whose state is not JSON keeps its log. Below 8, so does one whose state is
-//   more than 1,800 levels deep, and etcd's quiet watches get progress responses.
-// - Below 9, nodes judge backups by their positions and times alone.
+// - Below 7, a custom state machine whose state is not JSON keeps its whole log. Below 8, so does
+//   one whose state is more than 1,800 levels deep, and etcd's quiet watches get progress
+//   responses.
+// - Below 9, nodes compare backups by their positions and times alone.
 
 import { invariant } from "./assert.ts";
 
-/** A version of the state, and the first version of the peer protocol whose nodes read it. */
+/** A version of the replicated state, and the first peer protocol version whose nodes support it. */
 export interface Version {
   /** The version of the state, which users know as the cluster version. */
   readonly state: number;
@@ -24,7 +27,7 @@ export interface Version {
   readonly peer: number;
 }
 
-/** The names of the versions: what each adds. */
+/** The name of a state version, after the feature that it adds. */
 export type VersionName =
   | "first"
   | "extended"
@@ -37,27 +40,45 @@ export type VersionName =
   | "logHistory"
   | "contentHashes";
 
-/** All versions, oldest first. From `deadlines` on, the command `set_version` begins each. */
+/**
+ * All state versions, oldest first. From `deadlines` on, a cluster enters each by applying a
+ * `set_version` command.
+ */
 export const VERSIONS: Readonly<Record<VersionName, Version>> = {
   /** Keys, transactions, sessions and leases. */
   first: { state: 1, peer: 2 },
-  /** Tokens, the audit and Deno KV. The first use of any of them begins it. */
+  /**
+   * Adds access tokens, the audit and Deno KV. A cluster enters this version when it first uses any
+   * of them.
+   */
   extended: { state: 2, peer: 3 },
-  /** Deadlines, the time of a quorum, and real sizes. Members exchange reports. */
+  /**
+   * Adds deadlines, expiry by the clocks of a quorum, and a shared memory quota that counts real
+   * sizes. Members exchange reports.
+   */
   deadlines: { state: 3, peer: 4 },
   /** etcd's transactions, leases and compaction. */
   etcd: { state: 4, peer: 5 },
-  /** The ids of proposals in entries, and the index of the membership in snapshots. */
+  /** Adds proposal ids to log entries, and the log index of the configuration to snapshots. */
   proposalIds: { state: 5, peer: 6 },
-  /** The id of the store. */
+  /** Adds the store id, a random id that distinguishes stores with the same cluster id. */
   storeId: { state: 6, peer: 7 },
-  /** The versions and the second snapshot format of a program's state machine. The store has no change. */
+  /**
+   * Adds versions and a second snapshot format for custom state machines. The key-value store is
+   * unchanged.
+   */
   machineVersions: { state: 7, peer: 8 },
   /** The table of compacted deletions, by which etcd's watches resume from before a compaction. */
   resumableWatches: { state: 8, peer: 9 },
-  /** The beginning of the log and of its recent terms, in the headers of snapshots. A restore skips ids of leases. */
+  /**
+   * Snapshot headers record when the log began and where its recent terms began. A restore skips
+   * ahead in the lease ids.
+   */
   logHistory: { state: 9, peer: 10 },
-  /** Members compare the hashes of their contents. Log and snapshots have no change. */
+  /**
+   * Members compare hashes of their contents. The formats of the log and of snapshots are
+   * unchanged.
+   */
   contentHashes: { state: 10, peer: 11 },
 };
 
@@ -65,7 +86,7 @@ export const VERSIONS: Readonly<Record<VersionName, Version>> = {
 export const LATEST_VERSION: Version = Object.values(VERSIONS).at(-1)!;
 
 /**
- * Returns the oldest version of the peer protocol whose nodes read a version of the state.
+ * Returns the oldest peer protocol version whose nodes support `stateVersion`.
  *
  * @throws {InvariantViolation} if this release does not know the version
  */
@@ -75,12 +96,15 @@ export function oldestPeerProtocolFor(stateVersion: number): number {
   return version.peer;
 }
 
-/** The key of a machine's applied version. It is a symbol, so that no other machine has it by chance. */
+/**
+ * The property under which a state machine exposes the state version that it has applied. It is a
+ * symbol, so that a custom state machine cannot have it by accident.
+ */
 export const APPLIED_VERSION: unique symbol = Symbol("applied version");
 
 /**
- * Returns the version of the state that a machine has applied. A node may write the formats of that
- * version. A machine without `set_version` stays at the first.
+ * Returns the state version that a state machine has applied. A node may write the formats of that
+ * version. A state machine without a `set_version` command stays at version 1.
  */
 export function appliedVersionOf(machine: object): number {
   return APPLIED_VERSION in machine ? machine[APPLIED_VERSION] as number : VERSIONS.first.state;
