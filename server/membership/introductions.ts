@@ -1,8 +1,10 @@
-// Lets members find each other although the log of one is behind, with or without a leader.
+// Peer discovery: lets members find each other, with or without a leader, even if the log of one is
+// too old to list the others.
 //
-// Of a connected majority, the node with the most up-to-date log can win an election if the others
-// link with it. So a configuration is newer if its log is more up to date, as in a vote (§5.4.1).
-// That also orders a configuration that was overwritten, and one whose entry is compacted.
+// In a connected majority, the node with the most up-to-date log can win an election if the others
+// link with it. So a configuration counts as newer if its log is more up to date, as in a vote
+// (§5.4.1). That rule also works for a configuration that was overwritten, and for one whose entry
+// is compacted.
 
 import type { Transport } from "@raftkv/core";
 import {
@@ -33,7 +35,6 @@ import type {
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
 import type { PeerConnections } from "./peer_connections.ts";
 
-/** Dependencies of the introductions. */
 export interface IntroductionsOptions {
   readonly clusterId: string;
   /** Identifies the node's data directory; undefined without one. */
@@ -46,28 +47,34 @@ export interface IntroductionsOptions {
   readonly connections: PeerConnections;
   /** URLs of nodes that may know the members. */
   readonly urls: readonly string[];
-  /** Called with each introduction, also one of another store. */
+  /** Called with each discovery message, even one from another store. */
   readonly onHeard: (sender: ProvenIntroduction) => void;
 }
 
-/** A peer that has shown a newer configuration. */
+/**
+ * A peer that this node links with because it has shown a newer configuration than this node's log
+ * has.
+ */
 interface AdmittedPeer {
   readonly member: Member;
-  /** The position of that configuration. From there on, the node's own log decides. */
+  /**
+   * The log position of the peer's configuration. Once this node's log is as up to date, its own
+   * configuration decides again.
+   */
   readonly position: LogPosition;
 }
 
 /**
- * Introduces a node to each peer that it has no link with. Without a leader, the node introduces
- * itself at every URL that it knows or has just heard of: two members that have both moved find each
- * other through a third.
+ * Chooses whom a node contacts for peer discovery, and acts on the responses. Normally it contacts
+ * each peer that it has no link with. Without a leader, it contacts every URL that it knows or has
+ * just heard of, so that two members that have both moved find each other through a third.
  */
 export class Introductions implements IntroductionRounds {
   readonly pauseMs: number;
   readonly #options: IntroductionsOptions;
-  /** The admitted peers, the one heard last at the end. */
+  /** The peers that were admitted for their newer configuration, the most recently heard one last. */
   readonly #admitted = new Map<NodeId, AdmittedPeer>();
-  /** The URLs that others have named since the last round. The node does not pass them on. */
+  /** The URLs that other nodes have sent since the last round. They are dialed, but not passed on. */
   #heardUrls = new Set<string>();
 
   constructor(options: IntroductionsOptions) {
@@ -122,7 +129,10 @@ export class Introductions implements IntroductionRounds {
     return { clusterId, self, members: replica.members };
   }
 
-  /** Whether the node lacks a leader, or may: a learner does not notice that its leader stepped down. */
+  /**
+   * Whether the node has no leader, or cannot be sure that it has one: a learner does not notice
+   * that its leader stepped down.
+   */
   get #isSearching(): boolean {
     const { replica: { id, leaderId, configuration, members }, url } = this.#options;
     if (leaderId === null) return true;
@@ -148,15 +158,18 @@ export class Introductions implements IntroductionRounds {
   }
 }
 
-/** Returns the pause between two rounds of introductions, in milliseconds. */
+/** Returns the pause between two rounds of peer discovery, in milliseconds. */
 export function introductionPauseMs({ electionTimeoutMsMin }: RaftTiming): number {
   return Math.max(electionTimeoutMsMin / 2, MESH_LIMITS.delayMsMax);
 }
 
 /**
- * Returns the latest configuration that names the node, and the last entry at which it applies. A
- * voter whose removal is not committed may be the only one that can win (M-7), so it shows the
- * configuration before. Any other node that is not named shows position zero, which nobody admits.
+ * Returns the configuration that the node sends in peer discovery: the latest one that includes the
+ * node, with the last entry at which it applies.
+ *
+ * A voter whose removal is not committed may be the only one that can win an election (M-7), so it
+ * sends the previous configuration. Any other node that is not a member sends position zero, for
+ * which no peer admits it.
  */
 function shownConfigurationOf(
   replica: Replica<unknown>,
@@ -181,8 +194,8 @@ function isBehind(replica: Replica<unknown>, position: LogPosition): boolean {
 }
 
 /**
- * Returns the last entry at which the node knows that its configuration applies. A lost entry or
- * snapshot may have held a later one.
+ * Returns the last entry at which the node knows that its configuration applies. An entry or
+ * snapshot that was lost to corruption may have held a later configuration.
  */
 function knownPositionOf(replica: Replica<unknown>): LogPosition {
   const { configurationIndex, damage } = replica;
@@ -201,6 +214,6 @@ function isNodeUrl(text: string): boolean {
   return parseNodeUrl(text) === text;
 }
 
-/** More than any cluster has. */
+/** The most peers to admit. No cluster has that many members. */
 const ADMITTED_MAX = 64;
 const HEARD_URLS_MAX = 128;

@@ -1,6 +1,6 @@
 // Joins a cluster: a new node asks any member to add it and gets its id from the cluster. An empty
-// node with `--heal on` first asks the listed members whether the cluster exists, and then replaces its
-// former self.
+// node with `--heal on` first asks the listed members whether the cluster exists, and then replaces
+// the member that it was before it lost its data.
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import {
@@ -42,24 +42,30 @@ import { sleep } from "../host/clock.ts";
 
 /** A node that asks to become a member. */
 interface JoiningNode extends MembersClientOptions {
-  /** The random id of its process, which its port shows. */
+  /**
+   * The random id of the node's process. The node's HTTP port returns it in a header, so that
+   * others can tell which process a URL leads to.
+   */
   readonly run: string;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
 /** A request to join. */
 export interface JoinRequest extends JoiningNode {
-  /** URLs of members to ask; one that answers is enough. */
+  /** URLs of members to ask; one that responds is enough. */
   readonly urls: readonly string[];
   /** The URL under which others will reach the node. */
   readonly url: string;
   /** The member that the node replaces, or null. */
   readonly replaces: NodeId | null;
-  /** Whether it also replaces a member at its own URL, whose directory is lost. */
+  /**
+   * Whether the node also replaces a member at its own URL, whose directory is assumed lost
+   * (`--heal on`).
+   */
   readonly heals?: boolean;
 }
 
-/** The cluster's response to a node that it has added. */
+/** The ids and members that a node receives when the cluster has added it. */
 export interface Joined {
   readonly clusterId: string;
   readonly nodeId: NodeId;
@@ -68,8 +74,9 @@ export interface Joined {
 }
 
 /**
- * Has the cluster add this node as a learner, and retries until a member answers. An interrupted attempt
- * can be repeated: the node takes over an unused membership at its URL.
+ * Asks the cluster to add this node as a learner, and retries until a member responds. An
+ * interrupted attempt can be repeated: the node takes over a learner at its URL that no node has
+ * used yet.
  *
  * @throws {JoinRefusedError} if the cluster refuses to add it
  */
@@ -113,16 +120,23 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
   });
 }
 
-/** An empty node, and the members in its settings. */
+/**
+ * The arguments of `healEmptyNode`: a node with an empty data directory, and the members that it
+ * can ask.
+ */
 export interface HealRequest extends JoiningNode {
   readonly node: EmptyNode;
   readonly config: NodeConfig;
-  /** Returns the other members in its list, or else the old peers that have dialled it. */
+  /**
+   * Returns the other members in the node's `--cluster` list, or else the former peers that have
+   * dialed it.
+   */
   readonly others: () => readonly Member[];
 }
 
 /**
- * Waits until the cluster has added the node as a new member, or is known never to have met it.
+ * Decides how a node with an empty directory and `--heal on` starts. Waits until the cluster has
+ * added the node as a new member, or until it is clear that no member has seen the node before.
  *
  * @returns Null if the node starts under the id in its settings
  * @throws {ConfigError} if neither the list nor the cluster has the node's URL for it
@@ -165,8 +179,8 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
 }
 
 /**
- * Returns the problem of each member that a new cluster waits for: those that are silent, and `blocking`.
- * That one comes last, so that `/health` names it.
+ * Returns the problem of each member that keeps a new cluster from being bootstrapped: those that
+ * did not respond, and `blocking`. `blocking` comes last, so that `/health` names it.
  */
 function awaitedMembers(blocking: Member, results: ReadonlyMap<Member, MembersResult>) {
   const silent = [...results.keys()]
@@ -175,7 +189,10 @@ function awaitedMembers(blocking: Member, results: ReadonlyMap<Member, MembersRe
     .map((member) => ({ url: member.url, problem: whyWaiting(results.get(member)!) }));
 }
 
-/** Asks one of the witnesses that know a leader, in each round the next. */
+/**
+ * Asks a member that has the cluster's data and knows a leader to add this node under a new id.
+ * Each round tries the next such member.
+ */
 async function rejoin(
   request: HealRequest,
   { round, witnesses, results }: {
@@ -194,7 +211,8 @@ async function rejoin(
   if (asked === undefined) return { url: witnesses[0]!.url, problem: NO_QUORUM };
   const { url, members } = asked;
   const isOwn = (each: MemberJson) => each.url === own && hasName(each.id, name);
-  // Without the cluster's word, a member that has moved looks like a clone with an address of its own.
+  // The node's URL differs from that in its list. Unless the cluster confirms that the member has
+  // moved, the node may be a clone with an address of its own.
   if (!members.some(isOwn) && !isListedUrl(request.config, name)) {
     // A follower may not have heard of the move yet.
     const latest = await askMembers(url, { ...request, timeoutMs: SURVEY_MS });
@@ -222,7 +240,8 @@ function whyWaiting(result: MembersResult): string {
 }
 
 /**
- * Asks a member to put this node in the place of its former self. Each request gives it another id.
+ * Asks a member to add this node in place of the member that it was before it lost its data. Each
+ * such request gives the node a new id.
  *
  * @returns The problem, as a text, if the node should ask again
  * @throws {JoinRefusedError} if the cluster refuses to add it
@@ -233,10 +252,11 @@ async function askToHeal(
 ): Promise<Joined | string> {
   const { url, name, run } = request;
   const heal = name === undefined ? { url } : { url, name };
-  // The member looks this node up, and meets it at its URL.
+  // Allow extra time: the member resolves this node's host name, and checks that its URL leads to
+  // this process.
   const asking = { ...request, timeoutMs: REQUEST_MS + LOOKUP_MS_MAX };
   let result = await askMembers(memberUrl, { ...asking, body: { heal: { ...heal, run } } });
-  // An earlier release does not know the field.
+  // An earlier release does not know the field `run`.
   if (result.kind === "refused" && result.error.code === "invalid_body") {
     result = await askMembers(memberUrl, { ...asking, body: { heal } });
   }
@@ -252,8 +272,9 @@ async function askToHeal(
 }
 
 /**
- * Returns the members of the cluster to a node that was added and whose log names none, or
- * none if no leader confirms them. The node must start all the same: an election may need its vote.
+ * Fetches the cluster's members for a node that has been added, but whose log lists no members yet.
+ * Returns an empty list if no leader confirms them. The node must start anyway, since an election
+ * may need its vote.
  *
  * @throws {NotAMemberError} if the cluster has removed the node since
  */
@@ -282,14 +303,17 @@ export async function findMembers(
       const problem =
         `That node belongs to cluster ${list.clusterId}, but this node's data directory to ${clusterId}`;
       onEvent({ kind: "joining", url, problem });
-      // No later attempt could report it.
+      // Warn at once, since there is no later attempt that could.
       onEvent({ kind: "join_stalled", url, problem });
     }
   }
   return [];
 }
 
-/** Tries one URL after the other until an attempt returns no text, which names a problem. */
+/**
+ * Calls `attempt` with each URL in turn, round after round, until one succeeds. An attempt fails by
+ * returning a string that describes the problem.
+ */
 async function retry<T>(
   request: JoinRequest,
   attempt: (url: string) => Promise<T | string>,
@@ -312,8 +336,8 @@ async function pauseAfter(round: number, { host, signal }: MembersClientOptions)
 }
 
 /**
- * Warns of the members whose URLs do not lead to them. A leader dials the new node, so a wrong URL of its
- * own would show only at its next start.
+ * Warns about members that cannot be reached at their URLs. The leader dials a new node, so the
+ * node would otherwise notice a wrong URL of the leader only at its next start.
  */
 async function warnOfUnreachable({ members }: MemberList, request: JoinRequest): Promise<void> {
   const others = members.filter(({ id, url, incarnation }) =>
@@ -330,14 +354,18 @@ async function warnOfUnreachable({ members }: MemberList, request: JoinRequest):
   }));
 }
 
-/** Explains a member whose URL is an address to listen on, such as 0.0.0.0. */
+/**
+ * Returns the message for a member whose URL has an address that is only good for listening, such
+ * as 0.0.0.0.
+ */
 function hiddenProblem({ id, url }: MemberJson): string {
   return `Others cannot connect to member ${id} at ${url}: start it with --advertise and a URL that they can use`;
 }
 
 /**
- * Returns the membership at the node's URL that no node has used, or null if there is none. A learner
- * whose data directory is unknown has never voted nor acknowledged an entry.
+ * Returns the learner at the node's URL that no node has used yet, or null if there is none. Taking
+ * it over is safe: a learner without a recorded incarnation has never voted or acknowledged an
+ * entry.
  *
  * @throws {JoinRefusedError} if the URL is that of a member with data
  */
@@ -367,9 +395,9 @@ function joinedAs({ id }: MemberJson, { clusterId, members }: MemberList): Joine
 }
 
 /**
- * Returns the problem of an attempt that is worth repeating.
+ * Describes a failed attempt that is worth retrying.
  *
- * @throws {JoinRefusedError} if it is not
+ * @throws {JoinRefusedError} if a retry would fail too
  */
 function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): string {
   if (result.kind !== "refused") return result.reason;
@@ -380,7 +408,10 @@ function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): strin
   throw new JoinRefusedError(isDenied ? `A joining node ${NEEDS_CREDENTIALS}` : message);
 }
 
-/** Replaces the member's message, which speaks of a token: that is how a node sends its secret. */
+/**
+ * Shown instead of the member's own error message. That one speaks of a token, since a node sends
+ * the cluster secret as a token.
+ */
 const NEEDS_CREDENTIALS = "needs the cluster secret and, with TLS, a certificate from the " +
   "cluster's CA: Check that it has the same secret as the members (RAFTKV_SECRET or --secret-file)";
 

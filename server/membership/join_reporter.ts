@@ -5,37 +5,45 @@
 import type { Host } from "../host/host.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 
-/** An empty founder with `--heal on` listens for old peers for four seconds, and may start a little later. */
+/**
+ * How long a join may fail without a warning. An empty initial member with `--heal on` listens for
+ * former peers for four seconds, and may start a little later than this node.
+ */
 const JOIN_GRACE_MS = 7_000;
 
-/** Time for one more round after a new problem, such as that another node has just been added first. */
+/**
+ * Extra time for one more round after a new problem, such as another node having just been added
+ * first.
+ */
 const PROGRESS_MS = 2_000;
 
-/** A directory that has begun to join goes on with that at each start, whatever the settings say. */
+/**
+ * Advice for when there may be no cluster to join. It asks for a new directory, because one that
+ * has begun to join keeps trying at each start, whatever the settings say.
+ */
 const FOUND_IT = "If no cluster exists yet, start one node without --join, on a new data directory";
 
-/** The problem at the URL of another node that asks to join. */
+/** The message for a `--join` URL whose node is itself waiting to join. */
 export const WAITS_TOO = `It is waiting to join, too. ${FOUND_IT}`;
 
-/** The problem at a URL that leads to the node itself. */
+/** The message for a `--join` URL that leads to this node itself. */
 export const OWN_URL =
   `The URL leads to this node itself, but --join must name another node. ${FOUND_IT}`;
 
-/** The node that joins. */
 export interface JoinReporterOptions {
   readonly host: Pick<Host, "clock">;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
-/** Follows the attempts of one start. */
+/** Turns the failed join attempts of one start into events, without repeating the same problem. */
 export class JoinReporter {
   readonly #options: JoinReporterOptions;
   readonly #startMs: number;
   /** The last problem at each URL. */
   readonly #problems = new Map<string, string>();
-  /** The last problem at each URL of which the node has warned. */
+  /** For each URL, the last problem that was reported as a warning. */
   readonly #warnings = new Map<string, string>();
-  /** The attempts of this round. */
+  /** The failed attempts of the current round. */
   readonly #failures: {
     readonly url: string;
     readonly problem: string;
@@ -55,7 +63,10 @@ export class JoinReporter {
     this.#problems.set(url, problem);
   }
 
-  /** Warns of the problems of a round in the same way, once the join has taken long. */
+  /**
+   * Once the grace period has passed, warns about each problem of the round, unless it is the same
+   * as the last warning for its URL.
+   */
   onFailedRound(): void {
     const { host: { clock }, onEvent } = this.#options;
     const failures = this.#failures.splice(0);

@@ -7,7 +7,6 @@ import type { NodeEvent } from "../monitor/node_events.ts";
 import { sleep } from "../host/clock.ts";
 import type { Clock } from "../host/host.ts";
 
-/** Dependencies of the reporter. */
 export interface LearnerProgressOptions {
   readonly clock: Clock;
   readonly replica: Pick<Replica<unknown>, "configuration" | "id" | "leaderId" | "status">;
@@ -17,7 +16,7 @@ export interface LearnerProgressOptions {
   readonly isReceiving?: () => boolean;
   /** Whether the node's quota is too small for the state. */
   readonly lacksMemory: () => boolean;
-  /** Returns the status of every member; null for one that does not answer. */
+  /** Returns the status of every member; null for one that does not respond. */
   readonly statuses: () => Promise<readonly (NodeStatus | null)[]>;
   /** Ends the reports when it is aborted. */
   readonly signal: AbortSignal;
@@ -29,10 +28,13 @@ export class LearnerProgressReporter {
   readonly #options: LearnerProgressOptions;
   #role: Role | null = null;
   #isReporting = false;
-  /** The percentages that were reported. Under writes, a node that waits sways between two. */
+  /**
+   * The percentages that were already reported. While the cluster takes writes, a waiting node's
+   * progress alternates between two values.
+   */
   readonly #percents = new Set<number>();
   #percent = -1;
-  /** The number of reports in a row at which the node had no leader. */
+  /** The number of consecutive checks at which the node had no leader. */
   #leaderlessCount = 0;
   #waitsFor: Wait | null = null;
 
@@ -40,7 +42,10 @@ export class LearnerProgressReporter {
     this.#options = options;
   }
 
-  /** Takes the node's role; to be called when the members changed. */
+  /**
+   * Reads the node's current role, and starts reporting if it is not a voter. Call it when the
+   * members have changed.
+   */
   update(): void {
     const { replica, onEvent } = this.#options;
     const former = this.#role;
@@ -48,7 +53,7 @@ export class LearnerProgressReporter {
     // The entries that add and promote a node may reach it in one batch.
     const hadNoVote = former !== null && former !== "voter";
     if (this.#role === "voter" && hadNoVote) onEvent({ kind: "votes" });
-    // It rejects when the node stops.
+    // `#report` rejects only when the node stops.
     if (!this.#isReporting) this.#report().catch(() => {});
   }
 
@@ -62,7 +67,7 @@ export class LearnerProgressReporter {
     this.#isReporting = false;
   }
 
-  /** Whether there is progress to report. A learner that stays one has caught up at 100 %. */
+  /** Whether there is progress to report. A permanent learner has none once it has reached 100 %. */
   get #isBehind(): boolean {
     return !this.#options.signal.aborted && this.#role !== "voter" &&
       (this.#role !== "learner" || this.#percent < 100);
@@ -104,12 +109,18 @@ export class LearnerProgressReporter {
 
 const PAUSE_MS = 1_000;
 
-/** Longer than a first connection or an election takes. */
+/**
+ * How many checks without a leader pass before a warning. That is longer than a first connection or
+ * an election takes.
+ */
 const QUIET_REPORTS = 3;
 
 type Wait = Extract<NodeEvent, { kind: "awaits_promotion" }>["waitsFor"];
 
-/** A member's role; a candidate here is a learner whose promotion is still to come or to end. */
+/**
+ * A member's role. Here, a `candidate` is a learner whose promotion to a voter is pending or in
+ * progress.
+ */
 type Role = "none" | "learner" | "candidate" | "voter";
 
 function roleOf({ id, configuration }: LearnerProgressOptions["replica"]): Role {

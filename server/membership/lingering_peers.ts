@@ -1,12 +1,15 @@
-// Keeps a removed member among the peers for a moment: a leader that removed itself still has to send the
-// commit of that change.
+// Keeps a removed member among the peers for a second, since a leader that removed itself still has
+// to announce the commit of that change.
 
 import type { Member, NodeId } from "@raftkv/core/raft";
 import type { Clock, Timer } from "../host/host.ts";
 
 const LINGER_MS = 1_000;
 
-/** The peers that a node wants, and those that it wanted until a moment ago. */
+/**
+ * The peers to stay connected to: the current ones, and those that were removed less than
+ * `LINGER_MS` ago.
+ */
 export class LingeringPeers {
   readonly #clock: Clock;
   readonly #onDropped: (peer: NodeId) => void;

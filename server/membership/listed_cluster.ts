@@ -1,4 +1,4 @@
-// The cluster and the URL that a node has by its settings alone.
+// The cluster id and the URL that follow from a node's settings alone, without its data.
 
 import { createHash } from "node:crypto";
 import { hasName, type NodeId } from "@raftkv/core/raft";
@@ -7,8 +7,9 @@ import { ConfigError } from "../config/config_sources.ts";
 import { urlOfAddress } from "../config/listen_address.ts";
 
 /**
- * Returns the id of the cluster that a node founds with these settings. It is a digest of the members,
- * so that they agree on it without a message. The data directory keeps it when members change.
+ * Returns the id of the cluster that a node bootstraps with these settings. It is a digest of the
+ * member list, so that all initial members compute the same id without communicating. The data
+ * directory keeps it when members change.
  *
  * @returns 32 lower-case hex digits
  */
@@ -20,7 +21,10 @@ export function firstClusterId(config: NodeConfig, nodeId: NodeId): string {
   return createHash("sha256").update(lines).digest("hex").slice(0, 32);
 }
 
-/** Returns the node's URL by the settings. The list may lack the node if its directory has another id. */
+/**
+ * Returns the node's URL according to `--advertise` or else `--cluster`. Returns null if neither
+ * has one, as when the id in the node's directory is not in the list.
+ */
 export function namedUrlOf(
   { url, isAdvertised, members }: NodeConfig,
   nodeId: NodeId,
@@ -28,14 +32,14 @@ export function namedUrlOf(
   return isAdvertised ? url : members.find(({ id }) => hasName(nodeId, id))?.url ?? null;
 }
 
-/** Whether the list of members in the settings has no other URL for a node than its own. */
+/** Whether the `--cluster` list agrees with the node's own URL, or does not include the node. */
 export function isListedUrl({ members, url }: NodeConfig, nodeId: NodeId): boolean {
   return members.every((member) => member.id !== nodeId || member.url === url);
 }
 
 /**
- * Checks the settings of a node without data. Only a member with data may advertise another URL than
- * its list has: it has moved.
+ * Checks the settings of a node without data. Its advertised URL must match the one in `--cluster`.
+ * Only a member with data may differ, which means that it has moved.
  *
  * @throws {ConfigError} if the two URLs differ
  */

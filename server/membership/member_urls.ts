@@ -3,12 +3,15 @@
 
 import type { Member } from "@raftkv/core/raft";
 
-/** More than any cluster has. */
+/** The most URLs to remember. No cluster has that many members. */
 const URLS_MAX = 64;
 
-/** The most recently named URLs of members. */
+/**
+ * Remembers the alternative URLs of members that were most recently learned from the settings or
+ * from other nodes.
+ */
 export class MemberUrls {
-  /** The newest is the last. */
+  /** Keyed by id and URL, with the newest last. */
   readonly #named = new Map<string, Member>();
 
   /** The URLs of all members, the newest last. */

@@ -19,12 +19,12 @@ import { meshTimersOn } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import type { RunAtUrl } from "../service/services.ts";
 
-/** The result of a request; `from` is the id of the node that answered, if it sent one. */
+/** The result of a request; `from` is the id of the node that responded, if it sent one. */
 export type MembersResult =
   | {
     readonly kind: "responded";
     readonly response: MembersAnswer;
-    /** The same, with the members of a configuration. Only that of a linearizable read is proof. */
+    /** The response as a `MemberList`. It proves anything only if the read was linearizable. */
     readonly list: MemberList;
     readonly from: NodeId | null;
   }
@@ -32,48 +32,54 @@ export type MembersResult =
     readonly kind: "refused";
     readonly error: FailureBody["error"];
     readonly from: NodeId | null;
-    /** The random id of the process, if it is waiting to join. */
+    /** The random id of the responding process, if that is itself waiting to join. */
     readonly run?: string;
   }
-  /** `empty`: the node has no data directory yet, and asks the others before it makes one. */
+  /**
+   * `silent`: no usable response. `empty`: the node has no data directory yet, and is asking the
+   * other members before it creates one.
+   */
   | { readonly kind: "silent" | "empty"; readonly reason: string }
-  /** The node cannot start, and its directory has the data of this cluster. */
+  /** The responding node cannot start, and its directory has the data of the cluster `clusterId`. */
   | { readonly kind: "keeps_data"; readonly clusterId: string; readonly reason: string };
 
-/** The headers by which a node that does not serve yet describes itself. */
+/** The response headers in which a node that is still starting describes itself. */
 export const STARTING_HEADERS = {
-  /** It has no data directory yet. */
+  /** The node has no data directory yet. */
   empty: "raftkv-empty",
-  /** The random id of its process, while it asks to join or to heal. */
+  /** The random id of the node's process, while it is asking to join or to heal. */
   run: "raftkv-run",
-  /** The cluster whose data it keeps, although it cannot start. */
+  /** The id of the cluster whose data the node holds, although it cannot start. */
   keepsData: "raftkv-keeps-data",
 } as const;
 
-/** The node that asks. */
+/** What a node needs in order to send requests to other nodes. */
 export interface MembersClientOptions {
   readonly host: Host;
-  /** Its certificates and secret; none if not given. */
+  /** The node's certificates and cluster secret. Default: none. */
   readonly credentials?: Credentials | undefined;
-  /** Ends its requests; they reject with the signal's reason. */
+  /** Aborts the requests, which then reject with the signal's reason. */
   readonly signal: AbortSignal;
 }
 
 interface MembersRequest extends MembersClientOptions {
-  /** The time for the answer. The wait for DNS does not count. */
+  /** The timeout of the request. Time spent waiting for DNS does not count. */
   readonly timeoutMs: number;
   /** The longest wait for DNS; `LOOKUP_MS_MAX` if not given. */
   readonly lookupMsMax?: number;
-  /** A shorter limit, after which the caller goes on. The request stays open for a late answer. */
+  /**
+   * A shorter timeout, which only notifies the caller. The request stays open for a late response.
+   */
   readonly patience?: Pick<TimedDial, "limitMs" | "onTimeout">;
-  /** Whether the node may answer from its own state, without a leader. */
+  /** Whether the other node may respond from its own state, without a leader. */
   readonly isStale?: boolean;
   readonly body?: MembersBody;
 }
 
 /**
- * The option of a check that lets a node go on after silence. A member whose name is still being looked up
- * has not been asked. The resolver ends each lookup by its own timeouts.
+ * A request option that waits for DNS without a limit, for checks that let a node proceed if a
+ * member is silent. A member whose name is still being resolved has not been asked, so it must not
+ * count as silent. The resolver's own timeouts end each lookup.
  */
 export const UNTIL_LOOKED_UP = { lookupMsMax: Infinity } as const;
 
@@ -98,8 +104,8 @@ export async function askMembers(url: string, request: MembersRequest): Promise<
 }
 
 /**
- * Returns the id of the process that asks to heal at a URL, or the reason why nothing answers there. The
- * request has no token, since a client has chosen the URL.
+ * Returns the id of the process at `url` that is asking to heal, or the reason why nothing responds
+ * there. The request carries no token, since a client has chosen the URL.
  */
 export async function runAt(url: string, request: MembersRequest): Promise<RunAtUrl> {
   const response = await send(url, { ...request, isStale: true }, {});
@@ -149,7 +155,10 @@ async function send(
   }
 }
 
-/** Asks the node at a URL for the members in its own log; null if it names none. */
+/**
+ * Asks the node at a URL for the member list in its own log, by a stale read. Returns null if it
+ * sends none.
+ */
 export async function askRoster(
   url: string,
   request: MembersRequest,
@@ -157,7 +166,10 @@ export async function askRoster(
   return rosterIn(await askMembers(url, { ...request, isStale: true }));
 }
 
-/** Returns the roster in a result; null if the node did not send one. */
+/**
+ * Returns the member list in a result, with the id of its sender; null if the node did not send
+ * both.
+ */
 export function rosterIn(result: MembersResult): RosterAnswer | null {
   if (result.kind !== "responded" || result.from === null) return null;
   const { clusterId, index, members } = result.list;
@@ -175,7 +187,7 @@ function listIn(response: MembersAnswer, headers: Headers): MemberList {
   return { clusterId, storeId, revision, index, committed, members };
 }
 
-/** Added to the timeout of the request, for the response to arrive. */
+/** Extra time beyond the request's timeout, for the response to travel back. */
 export const TRANSFER_MS = 1_000;
 
 function parseResult(text: string, headers: Headers): MembersResult {

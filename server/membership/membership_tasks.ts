@@ -17,12 +17,12 @@
 // Invariants:
 //
 // - An id that has voted never passes to another directory. A joining node takes over an existing
-//   id only from a learner whose directory no member has met.
+//   id only from a learner whose incarnation no member has seen.
 // - A joining node becomes a voter only after the leader has dialled its URL, so a wrong URL costs
 //   no quorum. The link itself is the proof: a separate probe could meet another process.
 // - Two members share a URL only while one replaces the other.
 // - A node believes that it was removed only from its own log, or from a linearizable read at
-//   another node. An introduction is not enough, since its configuration may be uncommitted.
+//   another node. A discovery message is not enough, since its configuration may be uncommitted.
 //
 // A node trusts the response at a member's URL. Whoever can respond there can stop the node, but
 // cannot corrupt it. `https:` URLs prevent that.
@@ -42,7 +42,6 @@ import { PeerConnections } from "./peer_connections.ts";
 import { RemovalCheck, type RemovalCheckOptions } from "./removal_check.ts";
 import { watchListedCluster } from "./start_checks.ts";
 
-/** Dependencies of the tasks. */
 export interface MembershipTaskOptions
   extends Omit<RemovalCheckOptions, "onFound" | "onMembers" | "pauseMs"> {
   readonly transport: SocketMesh;
@@ -55,14 +54,14 @@ export interface MembershipTaskOptions
   readonly hasPort: boolean;
   /** The members in the node's settings, which may be out of date. */
   readonly listed: readonly Member[];
-  /** The id of the cluster that those would found. */
+  /** The id of the cluster that the `listed` members would bootstrap. */
   readonly listedClusterId: string;
-  /** Members that another node named while the log names none. */
+  /** The members as another node has reported them, for use while this node's log lists none. */
   readonly knownMembers: readonly Member[];
 }
 
 /**
- * Starts the tasks.
+ * Starts the background tasks that maintain a running node's peers, URL and membership.
  *
  * @returns A function to call when the members or the leader may have changed. It runs the tasks
  *   if they have.
@@ -120,7 +119,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   return review;
 }
 
-/** Starts the rounds in which the node introduces itself and asks for the members. */
+/** Starts the periodic rounds of peer discovery and of the check for removal. */
 function startRounds(options: MembershipTaskOptions, connections: PeerConnections): RemovalCheck {
   const removal = new RemovalCheck({
     ...options,

@@ -1,5 +1,6 @@
-// Lets an empty node hear from the members that it has forgotten. The first node of a cluster that has
-// grown has no other member in its settings, but the others keep introducing themselves at its URL.
+// Lets a node that has lost its data learn of its former peers. The first node of a cluster that
+// later grew has no other member in its settings, but the other members keep dialing its URL for
+// peer discovery.
 
 import { configurationOf, type Member, POSITION_ZERO, type RaftTiming } from "@raftkv/core/raft";
 import type { EmptyNode } from "@raftkv/core/replica";
@@ -12,7 +13,7 @@ import { seededRandom } from "../host/random.ts";
 import { introductionPauseMs } from "./introductions.ts";
 import { runAt, UNTIL_LOOKED_UP } from "./members_client.ts";
 
-/** An empty node that listens. */
+/** The empty node that listens for its former peers. */
 export interface OldPeersOptions {
   readonly host: Host;
   readonly credentials: Credentials;
@@ -21,12 +22,15 @@ export interface OldPeersOptions {
   readonly signal: AbortSignal;
 }
 
-/** Accepts the introductions of all nodes that know the secret, and links with none. */
+/**
+ * Listens for the former peers of an empty node. It accepts peer discovery from any node that knows
+ * the cluster secret, but opens no links.
+ */
 export class OldPeers implements AsyncDisposable {
   readonly #options: OldPeersOptions;
   readonly #mesh: SocketMesh;
   readonly #heard = new AbortController();
-  /** By their URLs. */
+  /** The former peers that have dialed so far, by URL. */
   readonly #members = new Map<string, Member>();
 
   constructor(options: OldPeersOptions) {
@@ -66,14 +70,18 @@ export class OldPeers implements AsyncDisposable {
     this.#mesh.acceptPeer(socket);
   }
 
-  /** Resolves once an old peer has dialled, or one that runs would have. */
+  /**
+   * Resolves once a former peer has dialed, or after the time within which a running one would
+   * have.
+   */
   async listen(): Promise<void> {
     const { host, credentials, node, timing, signal } = this.#options;
-    // An attempt that began while this host was silent has to time out first.
+    // A peer's attempt that began while this host was unreachable has to time out first.
     const waitMs = MESH_LIMITS.handshakeMsMax + 2 * introductionPauseMs(timing);
     const ended = AbortSignal.any([signal, this.#heard.signal]);
     try {
-      // The peers must look this node up first. A request to its own URL takes about as long.
+      // The peers must first resolve this node's host name. A request to its own URL takes about as
+      // long.
       await runAt(node.url, { host, credentials, ...UNTIL_LOOKED_UP, timeoutMs: 0, signal: ended });
       await sleep(host.clock, waitMs, ended);
     } catch (error) {

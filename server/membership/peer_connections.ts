@@ -7,7 +7,6 @@ import type { Clock } from "../host/host.ts";
 import { LingeringPeers } from "./lingering_peers.ts";
 import { MemberUrls } from "./member_urls.ts";
 
-/** Dependencies of the connections. */
 export interface PeerConnectionsOptions {
   readonly clock: Clock;
   readonly replica: Pick<
@@ -17,9 +16,9 @@ export interface PeerConnectionsOptions {
   readonly transport: Transport;
   /** The URL under which others reach the node. */
   readonly url: string;
-  /** The members in the settings. The list may be out of date: only its URLs count. */
+  /** The members in `--cluster`. The list may be out of date, so only its URLs are used. */
   readonly listed: readonly Member[];
-  /** Members that another node named, perhaps this node among them. */
+  /** The members as another node has reported them, possibly including this node. */
   readonly knownMembers: readonly Member[];
   /** Ends all timers when it is aborted. */
   readonly signal: AbortSignal;
@@ -28,15 +27,17 @@ export interface PeerConnectionsOptions {
 }
 
 /**
- * Connects the node to the members in its log. A node whose log is behind may know only former members:
- * until it has caught up, it also connects to members that other nodes named and to those that it has
- * admitted, since the leader or the only possible one may be among them.
+ * Connects the node to the members in its log. A node whose log is behind may know only former
+ * members: until it has caught up, it also connects to members that other nodes have reported, and
+ * to peers that have shown a newer configuration, since the leader or the only possible one may be
+ * among them.
  *
- * A node that has moved connects to all peers until the log has its new URL, since they may know only
- * the old one.
+ * A node that has moved dials all peers itself until the log has its new URL, since they may know
+ * only the old one.
  *
- * A leader links with a learner that is to become a voter only by dialing its URL. A process to which that
- * URL does not lead, such as a clone, gets no entry: it never catches up, and replaces no member.
+ * A leader links with a learner that is to become a voter only by dialing its URL. A process to
+ * which that URL does not lead, such as a clone, gets no log entries, so it never catches up, and
+ * replaces no member.
  */
 export class PeerConnections {
   readonly #options: PeerConnectionsOptions;
@@ -46,7 +47,7 @@ export class PeerConnections {
   #knownMembers: readonly Member[];
   /** The members that have shown a newer configuration than the log has. */
   #admitted: readonly Member[] = [];
-  /** The peers that the transport got last. */
+  /** The peers that were last passed to `Transport.setPeers`. */
   #linked: readonly Peer[] = [];
 
   /** Connects to no peer before the first call of {@linkcode PeerConnections.update}. */
@@ -62,7 +63,7 @@ export class PeerConnections {
     signal.addEventListener("abort", () => this.#peers.close());
   }
 
-  /** The peers of the transport. */
+  /** The peers that the transport currently connects to. */
   get peers(): readonly Peer[] {
     return this.#linked;
   }
@@ -78,20 +79,23 @@ export class PeerConnections {
     this.#choosePeers();
   }
 
-  /** Adds members that another node named. */
+  /**
+   * Takes the members that another node has reported, and connects to them until the log has caught
+   * up.
+   */
   addMembers(members: readonly Member[]): void {
     this.#knownMembers = members;
     for (const member of members) this.#urls.add(member);
     this.#choosePeers();
   }
 
-  /** Adds the URL at which a member answered. */
+  /** Adds the URL at which a member responded. */
   addUrl(member: Member): void {
     this.#urls.add(member);
     this.#choosePeers();
   }
 
-  /** Follows the log; to be called when the members or the leader changed. */
+  /** Chooses the peers again. Call it when the members or the leader have changed. */
   update(): void {
     const { id, leaderId, members } = this.#options.replica;
     const isLogged = (node: NodeId) => members.some((member) => member.id === node);
@@ -111,8 +115,9 @@ export class PeerConnections {
   }
 
   /**
-   * Gives a peer the directory with which it was admitted, if the log names none. A majority may have
-   * accepted an emptied founder whose old directory only this process has met.
+   * Adds the incarnation that a peer showed in peer discovery, if the log records none for it. A
+   * majority may have accepted an initial member that lost its directory, and whose old incarnation
+   * only this process has seen.
    */
   #withDirectory(peer: Member): Member {
     const { incarnation } = this.#admitted.find(({ id }) => id === peer.id) ?? {};

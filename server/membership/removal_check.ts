@@ -1,6 +1,7 @@
-// Finds out that a node is no member of its cluster. A node that was away when it was removed gets no
-// connection to any member and no log entry that says so. A founder that has lost its directory leads
-// a store of its own. Both have to ask, and no election waits for the response.
+// Detects that a node is no longer a member of its cluster. A node that was down when it was
+// removed gets no connection to any member, and no log entry that tells it. An initial member that
+// has lost its directory may lead a store of its own. Both have to ask other nodes. No election
+// waits for the response.
 
 import type { Transport } from "@raftkv/core";
 import { judge, type MemberList, type OwnMembership, type Verdict } from "@raftkv/core/internal";
@@ -12,7 +13,6 @@ import { OTHER_STORE } from "./stop_errors.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { repeat } from "../host/clock.ts";
 
-/** Dependencies of the check. */
 export interface RemovalCheckOptions extends MembersClientOptions {
   readonly replica: Replica<unknown>;
   readonly transport: Pick<Transport, "isUp">;
@@ -22,7 +22,7 @@ export interface RemovalCheckOptions extends MembersClientOptions {
   readonly incarnation: string | undefined;
   /** The URL under which others reach the node. */
   readonly url: string;
-  /** Whether the operator set that URL with `--advertise`. */
+  /** Whether the operator set `url` with `--advertise`. */
   readonly isAdvertised: boolean;
   /** URLs of nodes to ask besides the members in the log. */
   readonly urls: readonly string[];
@@ -31,28 +31,41 @@ export interface RemovalCheckOptions extends MembersClientOptions {
   /** Ends the check when it is aborted. */
   readonly signal: AbortSignal;
   readonly onEvent: (event: NodeEvent) => void;
-  /** Called with the members if the node is one of them, and searches for a leader. */
+  /**
+   * Called with another node's member list if it includes this node, while this node is searching
+   * for a leader.
+   */
   readonly onMembers: (members: readonly Member[]) => void;
-  /** Called with the id and URL of each node that answered such a search. */
+  /**
+   * Called with the id and URL of each node that responds while this node is searching for a
+   * leader.
+   */
   readonly onFound: (member: Member) => void;
-  /** Carries out a verdict. It may get the same one again until the node has ended. */
+  /**
+   * Acts on a decision, for example by stopping the node. It may be called with the same decision
+   * again until the node has stopped.
+   */
   readonly onVerdict: (verdict: Verdict) => void;
 }
 
 /**
- * Reports a removal that is in the node's own log, and asks each peer that it has no link with for
- * the members. A leader proves nothing: a removed member can elect one together with a clone. A node
- * that has lacked a leader for a whole pause asks at every URL that it knows.
+ * Checks whether this node is still a member. It watches its own log for a removal, and
+ * periodically asks each peer that it has no link with for the member list. It does so even if it
+ * has a leader, since a removed member can elect one together with a clone. A node that has had no
+ * leader for a whole pause asks at every URL that it knows.
  */
 export class RemovalCheck {
   readonly #options: RemovalCheckOptions;
   /** The URLs whose responses are pending. */
   readonly #asking = new Set<string>();
-  /** The URLs whose last list was of another store. */
+  /**
+   * The URLs whose last member list came from another store, and that were already reported for it.
+   */
   readonly #reported = new Set<string>();
   /**
-   * The peers that have no link, or have not responded since they got one. A new link proves nothing: a
-   * member admits a removed one whose log has a later term.
+   * The peers to ask for the member list: those without a link, and those that have not responded
+   * since their link opened. A new link alone proves nothing, since a member also links with a
+   * removed node whose log has a later term.
    */
   #doubted: readonly Member[] = [];
   #roundsWithoutLeader = 0;
@@ -69,14 +82,19 @@ export class RemovalCheck {
     this.#askRound();
   }
 
-  /** Follows the log; to be called when the leader or the members changed. */
+  /**
+   * Checks the node's own log for its removal. Call it when the leader or the members have changed.
+   */
   update(): void {
     const { replica, signal, onVerdict } = this.#options;
     if (replica.leaderId !== null) this.#roundsWithoutLeader = 0;
     if (replica.isRemoved && !signal.aborted) onVerdict(judge({ kind: "removed" }));
   }
 
-  /** Asks an authenticated peer for its quorum if it knows this node by another directory. */
+  /**
+   * Handles a discovery message. If the sender records a different data directory for this node,
+   * reads the sender's member list linearizably, to confirm that it has a quorum.
+   */
   onIntroduction({ from: witness, url, configuration: { members } }: ProvenIntroduction): void {
     if (judge({ kind: "introduction", own: this.#own, members }).reason !== "doubt") return;
     this.#ask(url, (list) => {
@@ -106,7 +124,8 @@ export class RemovalCheck {
     const { replica, transport } = this.#options;
     if (replica.leaderId === null) this.#roundsWithoutLeader++;
     const doubtedIds = this.#doubted.map(({ id }) => id);
-    // The guard of an empty node asks already, and fences its directory.
+    // On an empty node, `askWhileEmpty` already queries the members, and `SecondStoreGuard` fences
+    // the directory if necessary.
     const peers = replica.configurationIndex === 0 ? [] : replica.peers;
     this.#doubted = peers.filter(({ id }) => !transport.isUp(id) || doubtedIds.includes(id));
     for (const url of this.#urlsToAsk()) this.#ask(url, (list) => this.#onList(url, list));
@@ -153,8 +172,8 @@ export class RemovalCheck {
   }
 
   /**
-   * Has the members connect to the node's present URL. Members of the first release need this request;
-   * later ones also accept a connection from the node.
+   * Asks the cluster to record this node's current URL, so that the members dial it there. Members
+   * of the first release need this request; later releases also accept a connection from the node.
    */
   async #updateUrl(memberUrl: string, { members }: MemberList): Promise<void> {
     const { replica: { id }, url, isAdvertised } = this.#options;
@@ -164,13 +183,13 @@ export class RemovalCheck {
   }
 }
 
-/** Whether another request would tell no more. */
+/** Whether a result is conclusive, so that asking again would reveal nothing more. */
 function isFinal(result: MembersResult): boolean {
   if (result.kind === "responded") return result.response.committed;
   return result.kind === "refused" && !result.error.retryable;
 }
 
-/** A request for the members rejects only when the node stops. */
+/** Swallows the rejection of a request for the members, which happens only when the node stops. */
 function ignoreAbort(): void {}
 
 const REQUEST_MS = 1_000;

@@ -1,5 +1,5 @@
-// Gathers the facts that a node needs around its start. removal_check.ts does so for as long as it
-// runs, and core/identity/verdict.ts judges them.
+// The identity checks that a node makes at and shortly after its start. removal_check.ts has those
+// that run for its whole life, and core/identity/verdict.ts decides on the results.
 
 import { judge, type ListedNode, type Verdict } from "@raftkv/core/internal";
 import { hasName, type Member, type RaftTiming } from "@raftkv/core/raft";
@@ -23,8 +23,9 @@ interface CheckingNode extends MembersClientOptions {
 }
 
 /**
- * Asks the listed members whether they have founded their cluster, if the node has run alone under
- * other settings. A silent member delays the verdict by 1.5 s, and by its lookup.
+ * If the node is the only member of its cluster but `--cluster` lists a different one, asks the
+ * listed members whether they have bootstrapped that cluster. A member that does not respond delays
+ * the decision by 1.5 s, plus its DNS lookup.
  */
 export async function checkListedCluster(
   own: ListedNode,
@@ -39,8 +40,9 @@ export async function checkListedCluster(
 }
 
 /**
- * Repeats that check for a minute: nodes that start together do not answer each other at first. Tells
- * a node that has run alone that its list adds no members. Rejects when the node stops.
+ * Repeats `checkListedCluster` for a minute, since nodes that start together do not respond to each
+ * other at first. It also warns that `--cluster` adds no members to a node that has run alone.
+ * Rejects when the node stops.
  */
 export async function watchListedCluster(own: () => ListedNode, node: CheckingNode): Promise<void> {
   if (!isInDoubt(own())) return;
@@ -58,7 +60,10 @@ function isInDoubt(own: ListedNode): boolean {
   return judge({ kind: "listed_cluster", own, surveys: [] }).reason === "doubt";
 }
 
-/** Asks the listed members for their rosters, on behalf of the guard, while the node is empty. */
+/**
+ * While the node is empty, repeatedly asks the listed members for their member lists, and passes
+ * those to the guard.
+ */
 export function askWhileEmpty(guard: SecondStoreGuard, node: CheckingNode): void {
   const { host: { clock }, timing, signal, onVerdict } = node;
   const ask = async ({ id: member, url }: Member) => {
@@ -67,7 +72,7 @@ export function askWhileEmpty(guard: SecondStoreGuard, node: CheckingNode): void
       onTimeout: () => guard.onAnswer(member, null),
     };
     while (guard.membersToAsk.length > 0) {
-      // Every release answers a stale read, also without a leader.
+      // Every release serves a stale read, even without a leader.
       const result = await askMembers(url, {
         ...node,
         ...UNTIL_LOOKED_UP,
@@ -83,7 +88,7 @@ export function askWhileEmpty(guard: SecondStoreGuard, node: CheckingNode): void
       await sleep(clock, timing.electionTimeoutMsMin / 2, signal);
     }
   };
-  // They reject when the node stops.
+  // These promises reject only when the node stops.
   void Promise.allSettled(guard.membersToAsk.map(ask));
 }
 
@@ -91,5 +96,8 @@ const LISTED_MS = 500;
 const ROSTER_MS = 4_000;
 const PAUSE_MS = 1_000;
 
-/** A node that appears at a listed address later has nothing to do with this start. */
+/**
+ * How long `watchListedCluster` keeps checking. A node that appears at a listed address later has
+ * nothing to do with this start.
+ */
 const WATCH_MS = 60_000;

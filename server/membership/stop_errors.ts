@@ -1,4 +1,4 @@
-// The errors of a node that stops itself, with the cause and the ways out. core/identity/verdict.ts
+// The errors of a node that stops itself, with the cause and the remedies. core/identity/verdict.ts
 // decides when it does.
 
 import { unreachable } from "@raftkv/core";
@@ -8,9 +8,9 @@ import { ConfigError } from "../config/config_sources.ts";
 
 /** The node is not a member of its cluster. It must not be started on the same data again. */
 export class NotAMemberError extends Error {
-  /** The name of the class. */
+  /** Always `"NotAMemberError"`. */
   override readonly name = "NotAMemberError";
-  /** The node. */
+  /** The id of the node that is not a member. */
   readonly nodeId: string;
 
   /**
@@ -24,15 +24,18 @@ export class NotAMemberError extends Error {
   }
 }
 
-/** Another process, started earlier, is the same node. */
+/**
+ * Another process with the same node id and a copy of the same data was started earlier, and is
+ * still running.
+ */
 export class RunsTwiceError extends Error {
-  /** The name of the class. */
+  /** Always `"RunsTwiceError"`. */
   override readonly name = "RunsTwiceError";
 
   /**
    * Builds the message.
    *
-   * @param nodeId The node.
+   * @param nodeId The id that both processes use.
    * @param found The start of a sentence about the other process: `n2 is connected to`.
    */
   constructor(nodeId: NodeId, found: string) {
@@ -45,7 +48,7 @@ export class RunsTwiceError extends Error {
 
 /** The cluster refuses to add the node, and another attempt would fail, too. */
 export class JoinRefusedError extends Error {
-  /** The name of the class. */
+  /** Always `"JoinRefusedError"`. */
   override readonly name = "JoinRefusedError";
 
   /**
@@ -58,7 +61,7 @@ export class JoinRefusedError extends Error {
   }
 }
 
-/** Ends a start by throwing the error of a verdict to stop. */
+/** Aborts a node's start by throwing the matching error, if the decision is to exit or to fence. */
 export function throwIfStopped(
   verdict: Verdict,
   nodeId: NodeId,
@@ -68,7 +71,7 @@ export function throwIfStopped(
   throw errorOf(verdict, { id: nodeId, url: "URL" });
 }
 
-/** Returns the error with which a node ends. */
+/** Returns the error that a node ends with after a decision to exit or to fence. */
 export function errorOf({ action, reason }: Stop, self: Member): unknown {
   const { id } = self;
   if (action === "fence") {
@@ -106,7 +109,10 @@ export function errorOf({ action, reason }: Stop, self: Member): unknown {
   }
 }
 
-/** Returns the text that a fenced directory keeps. */
+/**
+ * Returns the explanation and advice for the operator that is stored in a fenced directory's
+ * marker.
+ */
 export function explainFence(
   reason: Extract<Stop, { action: "fence" }>["reason"],
   self: Member,
@@ -182,7 +188,7 @@ export function explainOtherCluster({ clusterId }: { readonly clusterId: string 
     "--cluster of both";
 }
 
-/** The advice to a node with data whose list would found another cluster. */
+/** The advice to a node with data whose list would bootstrap a different cluster. */
 export const LIST_ONLY_FOUNDS =
   "--cluster only bootstraps a new cluster: to add members, start this node without it, and the " +
   "others with --join on empty directories";
@@ -190,14 +196,17 @@ export const LIST_ONLY_FOUNDS =
 const REMOVED = "It was removed, or replaced. To add it again, start it with --join and an empty " +
   "directory; with --heal on, an empty directory is enough if --cluster names a member";
 
-/** The command that continues with a minority. */
+/** The command that forces a new cluster from one surviving member, after a majority is lost. */
 export const RECOVER = "raftkv recover --force-new-cluster";
-/** The rule by which a recovery loses the fewest acknowledged writes. */
+/** Advice on which member to recover, so that the fewest acknowledged writes are lost. */
 export const RECOVERY_RULE =
   "If several members have the data, recover the one whose last entry has " +
   "the highest term, and then the highest index, as raftkv wal verify shows";
 const MANUAL = "see docs/troubleshooting.md#two-stores";
 
-/** The reason why a node gets no link at a peer's URL, where a quorum serves another store. */
+/**
+ * The reason that is logged when there is no link to a peer because a quorum of another store
+ * serves at its URL.
+ */
 export const OTHER_STORE = "Its URL leads to another store. Keep this directory: it may hold the " +
   `only copy of its data (${MANUAL})`;
