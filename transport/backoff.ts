@@ -1,6 +1,6 @@
 // The delay before a peer is dialed again.
 
-/** The limits of the delay. */
+/** The limits of the random delay before a peer is dialed again. */
 export interface BackoffLimits {
   /** Longest delay before the first retry, in milliseconds. */
   readonly delayMsBase: number;
@@ -11,7 +11,7 @@ export interface BackoffLimits {
 /**
  * Exponential backoff with full jitter: each delay is random, up to a limit that doubles with each
  * failure. With a fixed delay the nodes of a restarted cluster would dial each other at the same
- * moments.
+ * times.
  */
 export class Backoff {
   readonly #limits: BackoffLimits;
@@ -34,7 +34,7 @@ export class Backoff {
     return this.#random() * ceiling;
   }
 
-  /** Resets the limit after a link has been stable. */
+  /** Resets the delay to its shortest range, after a link has been stable. */
   reset(): void {
     this.#failures = 0;
   }

@@ -8,10 +8,13 @@ import type { MeshLimits } from "./mesh_limits.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
 import type { Timers } from "./timers.ts";
 
-/** The events of a channel. */
+/** The callbacks through which a channel reports to its link. */
 export interface ChannelEvents {
   readonly onMessage: (message: Uint8Array) => void;
-  /** Reports that a part of a long frame has arrived: here if it is `inbound`, else at the peer. */
+  /**
+   * Reports that a part of a long frame has arrived: at this node if it is `inbound`, else at the
+   * peer.
+   */
   readonly onPartArrived: (direction: "inbound" | "outbound") => void;
   /** Reports once that the channel has been open for a while, which resets the backoff. */
   readonly onStable: () => void;
@@ -21,14 +24,15 @@ export interface ChannelEvents {
   readonly onGone: (reason: string) => void;
 }
 
-/** The options of a channel. */
 export interface ChannelContext {
   readonly timers: Timers;
-  /** Timeouts and limits. */
   readonly limits: MeshLimits;
 }
 
-/** The wait for the rest of a frame before its part is reported. A fast link thus reports none. */
+/**
+ * How long a partly received frame may take before this side reports the progress, and sends the
+ * peer a receipt. A fast link therefore sends no receipts.
+ */
 export const RECEIPT_DELAY_MS = 25;
 
 /** Sends and receives messages over a socket whose handshake has succeeded. */
@@ -39,7 +43,10 @@ export class Channel {
   readonly #keepalive: Keepalive;
   #ticks = 0;
   #cancelTick: () => void;
-  /** The reads since the last frame or receipt, with the read that completed it. */
+  /**
+   * The number of socket reads since the last complete frame or receipt, including the read that
+   * completed it. More than one means that a further frame is partly received.
+   */
   #readCount = 0;
   #cancelReceipt: (() => void) | null = null;
 
@@ -143,15 +150,16 @@ export class Channel {
   }
 }
 
-/** The action after a tick. */
+/** What to do after a keepalive tick: nothing, send a ping, or treat the connection as dead. */
 export type KeepaliveAction = "fine" | "ping" | "dead";
 
 /**
- * Detects a dead connection: Raft's heartbeats do not help between two followers.
+ * Detects a dead connection. Raft's heartbeats cannot do that, since none pass between two
+ * followers.
  *
- * Counts timer ticks without received bytes. Ticks need no clock reading for each message. After
- * a pause of the process there is one late tick, so that waiting frames are read before the peer is
- * dead.
+ * Counts timer ticks without received bytes. Counting ticks avoids reading the clock for each
+ * message. It also turns a pause of the process into a single late tick, so that waiting frames are
+ * read before the peer is declared dead.
  */
 export class Keepalive {
   readonly #silentTicksMax: number;

@@ -3,16 +3,22 @@
 
 import type { Timers } from "./timers.ts";
 
-/** The usual bound of the wait for DNS. A resolver loses five seconds to each dead name server. */
+/**
+ * The default limit of the wait for DNS. It allows for the five seconds that a resolver loses to
+ * each dead name server.
+ */
 export const LOOKUP_MS_MAX = 10_000;
 
-/** The timer looks at the lookup after each of so many parts of its limit. */
+/**
+ * The time limit is divided into this many parts. After each, the timer checks whether the attempt
+ * is still waiting for DNS.
+ */
 const PARTS = 4;
 
-/** An attempt and its limit. */
+/** The time limit of one connection attempt, and the callbacks for it. */
 export interface TimedDial {
   readonly limitMs: number;
-  /** The longest wait for DNS that does not count. */
+  /** The most time spent waiting for DNS that does not count towards `limitMs`. */
   readonly lookupMsMax: number;
   /** Whether the attempt still waits for DNS. */
   readonly isLookingUp: () => boolean;

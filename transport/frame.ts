@@ -50,7 +50,7 @@ export function encodeMessageFrame(message: Uint8Array): Uint8Array<ArrayBuffer>
   return frame as Uint8Array<ArrayBuffer>;
 }
 
-/** Memory for frames until they are written. */
+/** The pool from which outgoing frames are allocated. A frame holds its bytes until it is written. */
 const frames = new ByteSlab();
 
 /** Decodes a frame. Its message is a view of `frame`. */

@@ -1,11 +1,11 @@
 // The frames of the handshake. All have the same size and layout in every protocol version, so that
-// the parser reads only fixed offsets. Unused fields are zero. From version 4 a roster may follow a
-// confirm and its refusal. PROTOCOL.md describes the layout.
+// the parser reads only fixed offsets. Unused fields are zero. From version 4 on, a member list may
+// follow a `confirm` frame, or the `refuse` that responds to it. PROTOCOL.md describes the layout.
 
-/** The first protocol version whose handshake has rosters. */
+/** The first protocol version whose handshake exchanges member lists. */
 export const VERSION_ROSTERS = 4;
 
-/** Size of every handshake frame in bytes, without a roster. */
+/** Size of every handshake frame in bytes, without an appended member list. */
 export const HANDSHAKE_BYTES = 283;
 
 /** Longest cluster or node id in bytes of UTF-8. */
@@ -51,7 +51,7 @@ export type HandshakeKind = typeof HANDSHAKE_KINDS[number];
 
 /** A handshake frame, parsed. */
 export interface HandshakeFrame {
-  /** The step. */
+  /** The step of the handshake that this frame is. */
   readonly kind: HandshakeKind;
   /** Oldest protocol version the sender speaks; in a welcome, the one chosen. */
   readonly versionMin: number;
@@ -61,21 +61,27 @@ export interface HandshakeFrame {
   readonly refusal: Refusal | null;
   /** The cluster the sender belongs to. */
   readonly clusterId: string;
-  /** The sender. */
+  /** The node id of the sender. */
   readonly from: string;
-  /** The intended receiver. */
+  /** The node id of the intended receiver. */
   readonly to: string;
   /** The sender's nonce, in a hello and a welcome. */
   readonly nonce: Uint8Array<ArrayBuffer>;
-  /** The sender's proof in a welcome and a confirm; the id of its process in a hello. */
+  /**
+   * The sender's proof in a welcome and a confirm; in a hello, this field holds the id of the
+   * sender's process instead.
+   */
   readonly proof: Uint8Array<ArrayBuffer>;
   /** The id of the sender's data directory, in a hello and a welcome; null for zeros. */
   readonly incarnation: string | null;
-  /** The sender's roster or introduction, encoded, in a confirm and in its refusal. */
+  /**
+   * The sender's encoded member list or discovery message. It is appended to a `confirm`, or to the
+   * `refuse` that responds to one.
+   */
   readonly roster?: Uint8Array;
 }
 
-/** A handshake frame, or the reason why the bytes are none. */
+/** A parsed handshake frame, or the reason why the bytes are not a valid one. */
 export type ParsedHandshake =
   | { readonly ok: true; readonly frame: HandshakeFrame }
   | { readonly ok: false; readonly reason: string };
@@ -119,14 +125,17 @@ export function encodeIncarnation(incarnation: string | null): Uint8Array<ArrayB
   return incarnation === null ? new Uint8Array(INCARNATION_BYTES) : Uint8Array.fromHex(incarnation);
 }
 
-/** Encodes the id of the dialer's process, 32 hex digits, in the field for the proof. */
+/**
+ * Encodes the id of the dialer's process, 32 hex digits, for the proof field of a hello, which is
+ * otherwise unused.
+ */
 export function encodeRun(run: string): Uint8Array<ArrayBuffer> {
   const field = new Uint8Array(PROOF_BYTES);
   field.setFromHex(run);
   return field;
 }
 
-/** Returns the id of the process in a hello; null from a release that sends none. */
+/** Returns the id of the dialer's process from a hello; null if the dialer's release sends none. */
 export function runIn({ proof }: HandshakeFrame): string | null {
   const hex = proof.subarray(0, INCARNATION_BYTES).toHex();
   return isIncarnation(hex) ? hex : null;
@@ -187,7 +196,7 @@ export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
   };
 }
 
-/** Whether a frame begins an introduction. */
+/** Whether a frame is the first one of peer discovery, rather than of a link's handshake. */
 export function beginsIntroduction(bytes: Uint8Array): boolean {
   return bytes[KIND_AT] === HANDSHAKE_KINDS.indexOf("introduce") + 1;
 }

@@ -6,23 +6,28 @@ import { beginsIntroduction, type Refusal } from "./handshake_frame.ts";
 import type { LinkContext } from "./peer_link.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
 
-/** The decisions of a mesh on accepted sockets. */
+/** The callbacks through which the mesh decides about incoming connections, and takes them over. */
 export interface HandshakeHandlers {
   /** Returns the reason to refuse a dialer, or null. */
   readonly authorize: (dialer: DialerClaim) => Refusal | null;
   /** Takes over the socket of an authenticated dialer. */
   readonly onAuthenticated: (dialer: DialerClaim, socket: PeerSocket, version: number) => void;
-  /** Starts the introduction on an accepted socket; null if the node takes none. */
+  /**
+   * Starts peer discovery on an accepted socket. Returns null if the node does not take part in
+   * discovery.
+   */
   readonly acceptIntroduction: (io: HandshakeIo) => Handshake | null;
 }
 
 /** The identity that a dialer claims. */
 export interface DialerClaim extends Claim {
-  /** Its id. */
+  /** The dialer's node id. */
   readonly from: string;
-  /** The id of its data directory, if it sends one. */
+  /** The id of the dialer's data directory, if it sends one. */
   readonly incarnation: string | null;
-  /** The number of its socket: a newer one has a larger number. */
+  /**
+   * The sequence number of the dialer's socket. A socket that was accepted later has a larger one.
+   */
   readonly serial: number;
 }
 
@@ -39,7 +44,10 @@ export class HandshakeServer {
   readonly #context: LinkContext;
   readonly #handlers: HandshakeHandlers;
   readonly #pending = new Set<PendingPeer>();
-  /** Reported refusals: a refused dialer tries again and again. */
+  /**
+   * The refusals that were already reported. A refused dialer keeps retrying, and must not flood
+   * the log.
+   */
   readonly #reported = new Set<string>();
   #serial = 0;
 
@@ -115,7 +123,10 @@ export class HandshakeServer {
     });
   }
 
-  /** Reports a refusal once. Strangers can claim any id, so the number of reports is limited. */
+  /**
+   * Reports a refusal once. Unauthenticated dialers can claim any id, so the number of reports is
+   * limited.
+   */
   #reportRefusal({ peer, refusal }: { readonly peer: string; readonly refusal: Refusal }): void {
     const refused = `${refusal} ${peer}`;
     if (
@@ -140,5 +151,8 @@ export class HandshakeServer {
 
 const REPORTED_MAX = 16;
 
-/** Refusals of real peers: two dial each other at once, or one dials before all members know it. */
+/**
+ * Refusals that are not reported because they are normal between real peers: two dial each other at
+ * once, or one dials before all members know it.
+ */
 const UNREPORTED: ReadonlySet<Refusal> = new Set(["wrong_direction", "superseded", "not_a_member"]);

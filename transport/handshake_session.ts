@@ -1,4 +1,4 @@
-// The order of frames in a handshake, and its single result.
+// Enforces the order of the frames in a handshake, and that it ends with only one result.
 
 import {
   encodeHandshake,
@@ -49,7 +49,7 @@ type ExpectedFrame = {
   readonly onRefused: (frame: HandshakeFrame) => void;
 };
 
-/** The fields that not every frame uses. */
+/** Zero values for the fields that not every frame uses. */
 const UNUSED = {
   refusal: null,
   nonce: new Uint8Array(NONCE_BYTES),
@@ -59,7 +59,7 @@ const UNUSED = {
 
 /**
  * One side of a handshake. It accepts one kind of frame at a time, or none while it computes a
- * proof. Any other frame ends it, so that no frame of a stranger is queued.
+ * proof. Any other frame ends it, so that no frame of an unauthenticated sender is queued.
  */
 export class HandshakeSession implements Handshake {
   readonly #io: HandshakeIo;
@@ -75,7 +75,10 @@ export class HandshakeSession implements Handshake {
     return this.#over;
   }
 
-  /** Sets the kind of the next frame and its handler. `onRefused` sees a refusal in its place. */
+  /**
+   * Sets the kind of the next frame and its handler. `onRefused` is called if a refusal arrives
+   * instead.
+   */
   expect(
     kind: HandshakeKind,
     onFrame: ExpectedFrame["onFrame"],

@@ -1,4 +1,4 @@
-// The rounds in which a node introduces itself, and their sockets.
+// Runs the periodic rounds of peer discovery, and manages their sockets.
 
 import { LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
@@ -6,7 +6,7 @@ import { acceptIntroduction, dialIntroduction, type IntroductionExchange } from 
 import type { LinkContext } from "./peer_link.ts";
 import { peerUrlOf } from "./peer_socket.ts";
 
-/** The part of a node that also chooses to whom it introduces itself. */
+/** A node's side of peer discovery, including the choice of the URLs to dial in each round. */
 export interface IntroductionRounds extends IntroductionExchange {
   /** The pause before each round, in milliseconds. */
   readonly pauseMs: number;
@@ -14,22 +14,25 @@ export interface IntroductionRounds extends IntroductionExchange {
   nextRound(): Iterable<string>;
 }
 
-/** A node that has proven its identity at a URL. */
+/** A node that peer discovery has found and authenticated at a URL. */
 export interface FoundNode {
-  /** Its id. */
+  /** The node's id. */
   readonly peer: string;
-  /** The id of its data directory; null if it has none. */
+  /** The id of the node's data directory; null if it has none. */
   readonly incarnation: string | null;
   /** The base URL that was dialed. */
   readonly url: string;
 }
 
-/** Dials all URLs of a round at once, so that a silent one delays no other. */
+/**
+ * Runs the rounds of peer discovery. It dials all URLs of a round at once, so that a silent one
+ * delays no other.
+ */
 export class Introducer {
   readonly #context: LinkContext;
   readonly #rounds: IntroductionRounds;
   readonly #onFound: (node: FoundNode) => void;
-  /** The function that ends the running attempt at each URL. */
+  /** For each URL with an attempt in progress, the function that aborts it. */
   readonly #attempts = new Map<string, () => void>();
   #cancelRound: () => void;
 
@@ -44,7 +47,7 @@ export class Introducer {
     this.#cancelRound = this.#setRoundTimer();
   }
 
-  /** Starts the introduction on an accepted socket. */
+  /** Starts the accepting side of peer discovery on a socket. */
   accept(io: HandshakeIo): Handshake {
     return acceptIntroduction(this.#context.self, this.#rounds, io);
   }
@@ -72,7 +75,7 @@ export class Introducer {
     try {
       socket = dial(peerUrlOf(url));
     } catch {
-      return; // The link reports a URL of its peer that cannot be dialed.
+      return; // If this is a peer's URL, its `PeerLink` reports the error.
     }
     let handshake: Handshake | null = null;
     const forget = () => {

@@ -1,17 +1,18 @@
-// The introduction, in which two nodes show each other their configurations and addresses. It makes
-// no link, so neither node has to know the other, and either may dial.
+// The handshake of peer discovery, in which two nodes send each other their configurations and
+// URLs. It opens no link, so neither node has to know the other, and either may dial.
 //
 //     dialer                                       acceptor
 //       │ introduce: id, versions, nonce, incarnation │
 //       ├────────────────────────────────────────────►│ checks cluster and versions
 //       │ welcome: id, nonce, proof, incarnation      │
 //       │◄────────────────────────────────────────────┤
-//       │ confirm: proof, introduction                │
+//       │ confirm: proof, discovery message           │
 //       ├────────────────────────────────────────────►│ checks the proof
-//       │ confirm: introduction                       │
+//       │ confirm: discovery message                  │
 //       │◄────────────────────────────────────────────┤
 //
-// A node that objects closes the socket without a reason: the handshake of a link reports those.
+// A node that refuses closes the socket without giving a reason. Reasons are reported by the
+// handshake of a link.
 
 import {
   ByteReader,
@@ -29,37 +30,43 @@ import type { HandshakeFrame, Refusal } from "./handshake_frame.ts";
 import { type Handshake, type HandshakeIo, HandshakeSession } from "./handshake_session.ts";
 import type { Transcript } from "./proof.ts";
 
-/** The facts that a node shows about itself. */
+/** What a node tells another about itself in peer discovery. */
 export interface Introduction {
-  /** A configuration in its log. */
+  /** A configuration from the sender's log. */
   readonly configuration: Configuration;
-  /** The last entry of its log at which that configuration applies. */
+  /** The last entry of the sender's log at which `configuration` applies. */
   readonly position: LogPosition;
-  /** The URL under which others reach it. */
+  /** The URL at which others reach the sender. */
   readonly url: string;
-  /** URLs at which it looks for other members. */
+  /** The URLs at which the sender looks for other members. */
   readonly memberUrls: readonly string[];
 }
 
-/** The introduction of a node that has proven the secret and the cluster's id. */
+/**
+ * The discovery message of a sender that has proven that it knows the cluster secret and the
+ * cluster id.
+ */
 export interface ProvenIntroduction extends Introduction {
-  /** The node. */
+  /** The id of the sender. */
   readonly from: NodeId;
-  /** The id of its data directory; null if it has none. */
+  /** The id of the sender's data directory; null if it has none. */
   readonly incarnation: string | null;
 }
 
-/** The part of a node that shows and reads introductions. */
+/** Supplies a node's own discovery message, and receives those of other nodes. */
 export interface IntroductionExchange {
-  /** Whether the node is empty, and so answers under the id of any cluster; false if not given. */
+  /**
+   * Whether the node has no data, and therefore responds under whatever cluster id the dialer has.
+   * Default: false.
+   */
   readonly acceptsAnyCluster?: boolean;
-  /** The present introduction of the node. */
+  /** The discovery message that the node currently sends. */
   readonly introduction: Introduction;
-  /** Takes the introduction of another node. */
+  /** Receives the discovery message of another node. */
   onIntroduction(introduction: ProvenIntroduction): void;
 }
 
-/** Starts the introduction on a dialed socket, to whichever node answers. */
+/** Starts peer discovery on a dialed socket, with whichever node responds there. */
 export function dialIntroduction(
   self: Identity,
   exchange: IntroductionExchange,
@@ -93,7 +100,7 @@ export function dialIntroduction(
   return session;
 }
 
-/** Starts the introduction on an accepted socket. */
+/** Starts the accepting side of peer discovery on a socket. */
 export function acceptIntroduction(
   self: Identity,
   exchange: IntroductionExchange,
@@ -130,7 +137,7 @@ export function acceptIntroduction(
   return session;
 }
 
-/** The receiver in the first frame: a URL may have passed from one member to another. */
+/** The wildcard recipient id in the first frame, since another member may now own the dialed URL. */
 const ANYBODY = "*";
 
 function refusalOf({ clusterId, nodeId, versions }: Identity, peer: Greeting): Refusal | null {
@@ -144,7 +151,10 @@ function signedPartOf(hello: Greeting, welcome: Greeting): Transcript {
   return { ...transcriptOf(hello, welcome), acceptor: welcome.from, isIntroduction: true };
 }
 
-/** Hands the node the introduction of a sender whose proof it has checked, and ends the session. */
+/**
+ * Decodes the discovery message of an authenticated sender, passes it to the node, and ends the
+ * session.
+ */
 function finish(
   session: HandshakeSession,
   exchange: IntroductionExchange,
@@ -172,7 +182,7 @@ function encodeIntroduction(introduction: Introduction): Uint8Array {
   return writer.finish();
 }
 
-/** Returns the introduction in `bytes`, or the reason why there is none. */
+/** Decodes a discovery message. Returns the reason as a string if the bytes are malformed. */
 function parseIntroduction(bytes: Uint8Array): Introduction | string {
   const reader = new ByteReader(bytes);
   try {

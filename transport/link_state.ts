@@ -32,7 +32,7 @@ export type LinkEvent = "dial" | "connected" | "authenticated" | "adopted" | "br
  * - `listen`: receive messages, and detect a silent peer.
  * - `wait`: set the timer for the next attempt, if this node dials.
  * - `reportUp`, `reportDown`: report to the host that the link opened or broke.
- * - `reportFailure`: report a failed attempt, unless the host knows it.
+ * - `reportFailure`: report a failed attempt, unless the same failure was already reported.
  */
 export type LinkAction =
   | "connect"

@@ -1,5 +1,5 @@
 // Looks up the hosts that this process dials. A lookup cannot be cancelled, and holds one of the
-// runtime's 32 blocking threads until DNS answers. The syncs of the log need the same threads.
+// runtime's 32 blocking threads until DNS responds. The syncs of the log need the same threads.
 
 import { lookup, type LookupAddress } from "node:dns";
 import { isIP } from "node:net";
@@ -10,7 +10,7 @@ export interface Address {
   readonly port: number;
 }
 
-/** The error of a caller that has stopped waiting for a lookup. */
+/** Thrown when a caller's signal aborts while its DNS lookup is still running. */
 export class UnansweredLookupError extends Error {
   override readonly name = "UnansweredLookupError";
 
@@ -19,26 +19,29 @@ export class UnansweredLookupError extends Error {
   }
 }
 
-/** The most lookups that run at a time. Those of the runtime may run beside them. */
+/** The most shared DNS lookups that run at a time. The runtime's own lookups are not counted. */
 export const LOOKUPS_MAX = 12;
 
 type Waiter = (error: Error | null, addresses: LookupAddress[]) => void;
 
-/** Starts a lookup, and calls back later. */
+/** Starts a DNS lookup, and calls `onDone` asynchronously with the result. */
 export type Resolver = (address: Address, onDone: Waiter) => void;
 
 interface Lookup {
   readonly address: Address;
   readonly waiters: Map<Waiter, AbortSignal>;
   isRunning: boolean;
-  /** Whether a caller has given up on it. */
+  /** Whether a caller has stopped waiting for this lookup, which suggests that DNS is slow. */
   isOverdue: boolean;
 }
 
-/** Runs one lookup of an address at a time, for all who wait. It keeps no answer. */
+/**
+ * Shares one DNS lookup of an address among all callers that wait for it. It does not cache
+ * results.
+ */
 export class SharedLookups {
   readonly #resolver: Resolver;
-  /** The running lookups come first. */
+  /** The lookups by host and port: first the running ones, then the queued ones. */
   readonly #lookups = new Map<string, Lookup>();
 
   constructor(resolver: Resolver) {
@@ -61,9 +64,10 @@ export class SharedLookups {
   }
 
   /**
-   * Runs an attempt for which the runtime makes a lookup of its own, beside a shared one that shows how
-   * long this takes. The attempt waits only while DNS is behind. It runs even if the shared lookup fails,
-   * since a proxy may know the name.
+   * Runs a connection attempt in which the runtime resolves the host itself. A shared lookup of the
+   * same host runs in parallel, to reveal whether the attempt is waiting for DNS. The attempt is
+   * delayed only if an earlier lookup of the host is overdue, or too many lookups are running. It
+   * runs even if the shared lookup fails, since a proxy may know the name.
    *
    * @throws {UnansweredLookupError} if the signal aborts during the shared lookup
    */
@@ -77,7 +81,8 @@ export class SharedLookups {
     }
     using waits = new DisposableStack();
     let unanswered: Error | undefined;
-    // A lookup that runs already ends sooner than that of the attempt, so the next one takes its place.
+    // A lookup that was already running ends before the attempt's own, so start another one when it
+    // does.
     let isOlder = this.#lookups.has(keyOf(address));
     const onLookedUp: Waiter = (error) => {
       if (error instanceof UnansweredLookupError && this.isAwaitedBy(signal)) unanswered = error;
@@ -135,7 +140,7 @@ function keyOf({ host, port }: Address): string {
   return `${host}:${port}`;
 }
 
-/** The lookups of this process. */
+/** The shared DNS lookups of this process, which use the system's resolver. */
 export const systemLookups: SharedLookups = new SharedLookups(({ host, port }, onDone) => {
   // With the port, Deno asks for no wider permission than the connection needs.
   const options = { all: true, port } as const;

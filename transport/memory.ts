@@ -8,11 +8,14 @@ import { invariant, LIMITS } from "@raftkv/core";
 import type { Member, NodeId, Transport, TransportEvents } from "@raftkv/core";
 import { MESH_LIMITS } from "./mesh_limits.ts";
 
-/** The options of a hub. */
+/** Options of a {@linkcode MemoryHub}. */
 export interface MemoryHubOptions {
   /** Runs tasks in order after the current turn of the event loop; as microtasks if not given. */
   readonly defer?: (task: () => void) => void;
-  /** Most undelivered bytes from one node to another; as in a mesh if not given. */
+  /**
+   * Most undelivered bytes from one node to another; by default the same as for a transport over
+   * sockets.
+   */
   readonly sendBufferBytesMax?: number;
 }
 
@@ -60,7 +63,10 @@ export class MemoryHub {
     };
   }
 
-  /** Closes the link between two nodes until it is healed. Undelivered messages are lost. */
+  /**
+   * Closes the link between two nodes until `heal` is called for them. Undelivered messages are
+   * lost.
+   */
   cut(a: NodeId, b: NodeId): void {
     this.#cuts.add(pairOf(a, b));
     this.#updateLinks("Link was cut");

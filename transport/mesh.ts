@@ -20,7 +20,7 @@ import type { RosterExchange } from "./roster_exchange.ts";
 import { Runs } from "./runs.ts";
 import { systemTimers, type Timers } from "./timers.ts";
 
-/** The options of a mesh. */
+/** Options of a mesh, which is one node's connections to all its peers. */
 export interface MeshOptions {
   /** The cluster's id: 1 to 64 bytes. Nodes of different clusters refuse each other. */
   readonly clusterId: string;
@@ -31,19 +31,25 @@ export interface MeshOptions {
   /** The secret of the cluster. Without one, anybody who reaches the port can join as a member. */
   readonly secret?: string;
   /**
-   * Returns the present secrets, in place of `secret`. The node proves that it knows the first, and
-   * accepts peers that know any.
+   * Returns the current cluster secrets, and replaces `secret` so that it can be rotated. The node
+   * authenticates with the first one, and accepts peers that know any of them.
    */
   readonly secrets?: () => readonly string[];
   /** Returns the oldest protocol version to accept for a new link. */
   readonly versionMin?: () => number;
-  /** Compares the rosters of peers with that of the node; none are exchanged if not given. */
+  /**
+   * Supplies this node's member list for the handshake, and checks those of peers. If omitted, no
+   * member lists are exchanged.
+   */
   readonly rosters?: RosterExchange;
   /** Receiver of messages and connection changes. */
   readonly events: TransportEvents;
   /** Source of the random delays between attempts: numbers in [0, 1). */
   readonly random: () => number;
-  /** Source of nonces and of the run id, which nobody can predict; the system's if not given. */
+  /**
+   * The source of unpredictable bytes for nonces and for the id of the process. Default: the
+   * system's secure generator.
+   */
   readonly randomBytes?: (count: number) => Uint8Array<ArrayBuffer>;
   /** Source of timers; the system's if not given. */
   readonly timers?: Timers;
@@ -75,21 +81,21 @@ export interface Mesh extends Transport {
  * Opens a mesh over any kind of sockets. {@linkcode Transport.setPeers} starts its connections.
  *
  * @throws {RangeError} if an id is empty, longer than 64 bytes or ill-formed, the incarnation is
- *   none, or the secret is empty
+ *   not 32 hex digits, or the secret is empty
  */
 export function openMeshOver(options: MeshOptions): Mesh {
   return new SocketMesh(options);
 }
 
-/** The mesh of a node, which can also introduce the node to others. */
+/** A node's connections to all its peers. Beyond `Mesh`, it also runs peer discovery. */
 export class SocketMesh implements Mesh {
   readonly #nodeId: NodeId;
   readonly #context: LinkContext;
   readonly #handshakeServer: HandshakeServer;
   readonly #links = new Map<string, PeerLink>();
-  /** The newest accepted socket of each peer that passed the handshake. */
+  /** For each peer, the sequence number of the newest accepted socket that passed the handshake. */
   readonly #serials = new Map<string, number>();
-  /** The processes that have connected as each peer. */
+  /** For each peer, the detector of two processes that connect with its id. */
   readonly #runs = new Map<string, Runs>();
   #introducer: Introducer | null = null;
   #closing: Promise<void> | null = null;
@@ -139,7 +145,10 @@ export class SocketMesh implements Mesh {
     return this.#links.values().some((link) => link.isReceiving);
   }
 
-  /** Introduces the node to others from now on, and accepts their introductions. */
+  /**
+   * Starts the periodic rounds of peer discovery, and accepts discovery from other nodes from now
+   * on.
+   */
   startIntroductions(rounds: IntroductionRounds): void {
     invariant(this.#introducer === null, "peer discovery starts only once");
     if (this.#closing !== null) return;
@@ -215,10 +224,11 @@ export class SocketMesh implements Mesh {
     if (!link.mayPeerDial) return "wrong_direction";
     // An old attempt must not replace the connection of a newer one.
     if (serial < (this.#serials.get(from) ?? 0)) return "superseded";
-    // A run may close the link or be told to stop its process, so both sides must be authenticated.
+    // The check for duplicate processes may close the link or tell the dialer to stop, so it waits
+    // until both sides are authenticated.
     if (!isProven) return null;
     const objection = this.#runs.get(from)!.objectionTo(run);
-    // Only a socket that is accepted from now on proves that the earlier run is alive.
+    // Only a socket that is accepted from now on proves that the earlier process is alive.
     if (objection === "superseded") this.#serials.set(from, serial);
     return objection;
   }

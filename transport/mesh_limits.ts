@@ -5,15 +5,20 @@ import type { BackoffLimits } from "./backoff.ts";
 
 /** The timeouts and limits of a mesh. */
 export interface MeshLimits extends BackoffLimits {
-  /** Longest time from dialing, or from an accepted socket, to the end of the handshake, without DNS. */
+  /**
+   * Longest time from dialing, or from an accepted socket, to the end of the handshake. The wait
+   * for DNS does not count.
+   */
   readonly handshakeMsMax: number;
   /** Most accepted sockets whose handshake has not ended. */
   readonly pendingHandshakesMax: number;
   /** Interval of the keepalive ticks of an open link, in milliseconds. */
   readonly keepaliveMs: number;
-  /** Most ticks in a row without received bytes. */
+  /**
+   * Most keepalive ticks in a row without received bytes, after which the link is considered dead.
+   */
   readonly silentTicksMax: number;
-  /** Ticks after which an open link resets its backoff. */
+  /** Keepalive ticks after which an open link counts as stable, and resets its backoff. */
   readonly stableTicks: number;
   /** Most bytes in the send buffer of a link, beyond which messages are dropped. */
   readonly sendBufferBytesMax: number;
@@ -31,8 +36,9 @@ export const MESH_LIMITS: MeshLimits = {
   keepaliveMs: 500,
   silentTicksMax: 6,
   stableTicks: 10,
-  // Two of Raft's windows: a socket counts a write until its end, and the leader meanwhile refills the
-  // window. After a dropped append, a slow link would carry all later ones in vain.
+  // Enough for two of Raft's replication windows: a socket counts a write as buffered until all of
+  // it is sent, and the leader refills the window meanwhile. If an append were dropped, a slow link
+  // would carry all later ones only to have them rejected.
   sendBufferBytesMax: 20 * 1_048_576,
   closeMsMax: 1_000,
 };

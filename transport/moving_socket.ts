@@ -1,24 +1,30 @@
-// A link that moves to a new connection without losing or reordering a frame. A connection shows the
-// certificates of its handshake for life, so a link that stayed on it would end with the old CA.
-// PROTOCOL.md describes the steps.
+// A link that moves to a new connection without losing or reordering a frame. A TLS connection
+// keeps the certificates of its handshake, so a link that stayed on it would be closed when the old
+// CA is removed. PROTOCOL.md describes the steps.
 
 import { MESH_LIMITS } from "./mesh_limits.ts";
 import { IGNORE_EVENTS, type PeerSocket, type PeerSocketHandlers } from "./peer_socket.ts";
 
-/** The headers of a dialer's request. Each has the link's random id. */
+/**
+ * The HTTP headers with which a dialer opens a link, or moves it to a new connection. The value of
+ * each is the link's random id.
+ */
 export const LINK_HEADERS = { opens: "raftkv-link", moves: "raftkv-moves-link" } as const;
 
-/** Asks the dialer for a new connection. */
+/** The one-byte frame with which the acceptor asks the dialer for a new connection. */
 const RENEW = 0x23;
-/** The last frame of its sender on the old connection. */
+/** The one-byte frame that each side sends as its last on the old connection. */
 const MOVED = 0x24;
 
-/** Bounds the frames that overtake the end of the old connection: twice a full send buffer. */
+/**
+ * The most bytes of frames from the new connection to hold back until the old one is drained: twice
+ * a full send buffer.
+ */
 export const HELD_BYTES_MAX = 2 * MESH_LIMITS.sendBufferBytesMax;
-/** The memory of a held frame besides its bytes. */
+/** The memory overhead of a held frame, in addition to its bytes. */
 const FRAME_COST_BYTES = 128;
 
-/** The side of a link. */
+/** Options of a `MovingSocket`. They differ between the side that dials and the side that accepts. */
 export interface MovingSocketOptions {
   /** Opens the next connection; null on the side that accepts it. */
   readonly redial: (() => PeerSocket) | null;
@@ -29,7 +35,7 @@ export interface MovingSocketOptions {
 /** The connection to which a link moves. */
 interface Move {
   readonly socket: PeerSocket;
-  /** The frames that it has brought before the old connection's last one. */
+  /** The frames that arrived on the new connection before the last frame of the old one. */
   readonly held: Uint8Array[];
   heldBytes: number;
   isOpen: boolean;
@@ -37,7 +43,10 @@ interface Move {
   isDrained: boolean;
 }
 
-/** Looks like one socket to the mesh. */
+/**
+ * A `PeerSocket` that can switch to a new connection, after a certificate has changed, without the
+ * mesh noticing.
+ */
 export class MovingSocket implements PeerSocket {
   readonly #options: MovingSocketOptions;
   #handlers: PeerSocketHandlers = IGNORE_EVENTS;
@@ -48,7 +57,7 @@ export class MovingSocket implements PeerSocket {
   #left: PeerSocket | null = null;
   #isOpen: boolean;
   #isClosing = false;
-  /** Whether a further move is due once the link is open and the present move has ended. */
+  /** Whether another move is due as soon as the link is open and the current move has ended. */
   #isOutdated = false;
 
   /** @param first A socket that is connecting on the side that dials, and open on the other. */
@@ -90,7 +99,10 @@ export class MovingSocket implements PeerSocket {
     this.#move?.socket.terminate();
   }
 
-  /** Moves the link, or asks the dialer to. If the attempt fails, the link stays where it is. */
+  /**
+   * Moves the link to a new connection or, on the accepting side, asks the dialer to. If the
+   * attempt fails, the link stays on the old connection.
+   */
   renew(): void {
     const { redial } = this.#options;
     if (this.#isClosing) return;
@@ -100,10 +112,11 @@ export class MovingSocket implements PeerSocket {
     else this.#begin(redial(), { isOpen: false });
   }
 
-  /** Takes the connection to which the dialer moves the link. */
+  /** On the accepting side, takes the new connection to which the dialer moves the link. */
   moveTo(socket: PeerSocket): void {
     if (this.#isClosing || this.#move !== null) {
-      // The dialer has finished the last move first. It is asked again afterwards.
+      // The dialer finished the previous move before this side did. Refuse for now, and ask it
+      // again afterwards.
       this.#isOutdated = true;
       return socket.terminate();
     }

@@ -19,7 +19,7 @@ export interface MeshOptions extends Omit<SocketMeshOptions, "dial"> {
  * Opens a mesh. `setPeers` starts its connections.
  *
  * @throws {RangeError} if an id is empty, longer than 64 bytes or ill-formed, the incarnation is
- *   none, or the secret is empty
+ *   not 32 hex digits, or the secret is empty
  */
 export function openMesh(options: MeshOptions): Mesh {
   return openMeshOver({ dial: dialWs, ...options });
@@ -31,7 +31,7 @@ export interface DialCertificates {
   readonly ca?: string;
   /** The node's own certificate. */
   readonly cert?: string;
-  /** Its private key. */
+  /** The private key of `cert`. */
   readonly key?: string;
 }
 
@@ -46,7 +46,7 @@ export function dialWs(url: string, tls: DialCertificates = {}): PeerSocket {
   return dialWsWith(url, tls, {});
 }
 
-/** The additions of a node to a socket that it dials. */
+/** Extra headers and callbacks for a socket that a node dials. */
 export interface DialExtras extends Pick<ConnectTlsOptions, "onServer"> {
   /** Further headers of the request. */
   readonly headers?: Readonly<Record<string, string>>;
@@ -54,7 +54,7 @@ export interface DialExtras extends Pick<ConnectTlsOptions, "onServer"> {
   readonly onEnd?: () => void;
 }
 
-/** Opens a WebSocket like {@linkcode dialWs}. */
+/** Opens a WebSocket like {@linkcode dialWs}, with extra headers and callbacks. */
 export function dialWsWith(
   url: string,
   tls: DialCertificates,
@@ -74,8 +74,9 @@ export function dialWsWith(
     perMessageDeflate: false,
     maxPayload: FRAME_BYTES_MAX,
     followRedirects: false,
-    // A mask of zeros, which both sides skip. Masks keep the scripts of web pages from posing as HTTP
-    // to a cache on the way (RFC 6455, section 10.3), and take a pass over every byte.
+    // Use a mask of zeros, which both sides skip. Masks exist to keep the scripts of web pages from
+    // posing as HTTP to a cache on the way (RFC 6455, section 10.3), and they cost a pass over
+    // every byte.
     generateMask: (mask) => mask.fill(0),
   });
   webSocket.addEventListener("close", () => {
@@ -83,7 +84,8 @@ export function dialWsWith(
     onEnd?.();
   });
   const peer = peerSocketOfWs(webSocket, (onRead) => {
-    // A listener that came before that of the package would take the first bytes from it.
+    // Add the listener only after "open". If it came before that of `ws`, it would take the first
+    // bytes away from it.
     webSocket.on("upgrade", ({ socket }) => webSocket.on("open", () => socket.on("data", onRead)));
   });
   return Object.assign(peer, { isLookingUp: () => systemLookups.isAwaitedBy(ended.signal) });

@@ -28,7 +28,7 @@ export interface LinkContext extends ChannelContext {
 
 /** The state of a link, for operators. */
 export interface LinkReport {
-  /** The peer. */
+  /** The id of the peer. */
   readonly peer: NodeId;
   /** The phase of the link. */
   readonly phase: LinkPhase;
@@ -41,9 +41,15 @@ export interface LinkReport {
 /** The reason why an attempt or a link ended. */
 interface Failure {
   readonly reason: string;
-  /** Whether the handshake or the lookup failed, which an operator must repair. */
+  /**
+   * Whether the handshake or the DNS lookup failed, which an operator must fix. Each new such
+   * reason is reported.
+   */
   readonly refused: boolean;
-  /** Whether the peer refused because its own attempt is succeeding at the same time. */
+  /**
+   * Whether the peer refused only because both nodes dialed at once, and its own attempt is
+   * succeeding.
+   */
   readonly isCrossing?: boolean;
 }
 
@@ -55,7 +61,7 @@ const REPORTS_MAX = 16;
 /** The link to one peer. */
 export class PeerLink {
   readonly #id: NodeId;
-  /** Whether this node dials, by the order of the ids. */
+  /** Whether this node has the smaller id, and so is the one that normally dials. */
   readonly #isDialer: boolean;
   readonly #context: LinkContext;
   readonly #backoff: Backoff;
@@ -63,9 +69,12 @@ export class PeerLink {
   #peer: Peer;
   /** Attempts since the link was last up. They use the peer's URLs in turn. */
   #attemptCount = 0;
-  /** The URL at which the peer has answered an introduction since the last attempt began. */
+  /**
+   * A URL at which peer discovery has found the peer since the last attempt began. The next attempt
+   * uses it.
+   */
   #foundUrl: string | null = null;
-  /** Whether the last attempt used such a URL. */
+  /** Whether the last attempt used a URL from peer discovery. */
   #wasFound = false;
   /** The incarnation that the peer named on the newest link. */
   #incarnation: string | null = null;
@@ -80,7 +89,10 @@ export class PeerLink {
   #channel: Channel | null = null;
   #cancelTimer: () => void = () => {};
   #failure: Failure | null = null;
-  /** The failures reported since the link was last up. Those of a peer's URLs may alternate. */
+  /**
+   * The failures reported since the link was last up. It is a set because attempts at different
+   * URLs may fail with different reasons in turn.
+   */
   readonly #reported = new Set<string>();
   #droppedCount = 0;
 
@@ -108,9 +120,10 @@ export class PeerLink {
   }
 
   /**
-   * Whether the peer may dial. If this node dials, only until a socket of its own has connected, so
-   * that one side decides which of two sockets becomes the link. Nobody takes over an open link that
-   * this node has dialled: it cannot tell the process at the other end from a copy.
+   * Whether to accept a connection that the peer dials. If this node is the dialer, it accepts one
+   * only until a socket of its own has connected, so that one side decides which of two sockets
+   * becomes the link. An open link that this node has dialed is never replaced, since this node
+   * cannot tell whether the new connection comes from a copy of the peer.
    */
   get mayPeerDial(): boolean {
     if (this.#peer.mustBeDialed === true || (this.isUp && this.#dialedUrl !== null)) return false;
@@ -129,7 +142,8 @@ export class PeerLink {
 
   /**
    * Updates the peer's URLs and incarnation. An open link stays open, unless the connected node has
-   * another data directory, or the link lacks the proof that `mustBeDialed` asks for.
+   * another data directory, or `mustBeDialed` is set and this node did not dial the link at the
+   * peer's URL.
    */
   setPeer(peer: Peer): void {
     const dialed = this.#dials;
@@ -153,19 +167,22 @@ export class PeerLink {
     return !isOtherDirectory(this.#knownIncarnation, incarnation);
   }
 
-  /** Until the log names the peer's directory, that of the last link counts: it may have voted. */
+  /**
+   * The incarnation that the peer must have. Until the log records one, that of the last link is
+   * required, since the peer may already have voted.
+   */
   get #knownIncarnation(): string | null {
     return this.#peer.incarnation ?? this.#incarnation;
   }
 
-  /** Dials the peer, if it is for this node to dial. */
+  /** Dials the peer, if this node is the side that dials. */
   start(): void {
     if (this.#dials) this.#on("dial");
   }
 
   /**
-   * Dials next at a URL at which the peer has just answered. An attempt at another URL ends, since a
-   * silent one would last until its timeout.
+   * Makes the next attempt use `url`, where peer discovery has just found the peer. An attempt at
+   * another URL is aborted, since a silent one would last until its timeout.
    */
   onFoundAt(url: string): void {
     if (this.isUp || this.#peer.mustBeDialed === true) return;
@@ -178,7 +195,10 @@ export class PeerLink {
     return this.#isDialer || this.#peer.isUnaware === true || this.#peer.mustBeDialed === true;
   }
 
-  /** Whether this node must dial the peer at its URL, and got the newest socket in another way. */
+  /**
+   * Whether `mustBeDialed` is set, but the newest socket was accepted, or dialed at a URL other
+   * than the peer's configured one.
+   */
   get #lacksProof(): boolean {
     return this.#peer.mustBeDialed === true && this.#dialedUrl !== this.#peer.url;
   }
@@ -314,7 +334,7 @@ export class PeerLink {
         this.#incarnation = result.incarnation;
         this.#version = result.version;
         this.#on("authenticated");
-        // So may the oldest version.
+        // The oldest accepted protocol version may also have changed during the handshake.
         return this.closeIfOutdated();
       case "refused_by_peer":
         if (result.refusal === "runs_twice" && result.isProven) {
@@ -356,7 +376,7 @@ export class PeerLink {
   /** Handles a socket that has closed. */
   #onGone(reason: string): void {
     this.#socket = null;
-    // A refusal by DNS, TLS or HTTP is news, as one in the handshake is.
+    // A failure of DNS, TLS or HTTP is worth a report of its own, like a refusal in the handshake.
     this.#fail(reason, /getaddrinfo|certificate|SSL|server response: 4/i.test(reason));
   }
 
@@ -367,7 +387,8 @@ export class PeerLink {
 
   #failRefused(refusal: string): void {
     const reason = `Peer refused: ${refusal}`;
-    // Two crossing attempts make a link at once. At a second refusal, another node has this id.
+    // If both nodes dialed at once, the peer's attempt opens the link right away. A second such
+    // refusal means that another node has this id.
     const isCrossing = refusal === "wrong_direction" && this.#failure?.reason !== reason;
     this.#failure = { reason, refused: true, isCrossing };
     this.#on("broke");
@@ -378,7 +399,9 @@ export class PeerLink {
     this.#cancelTimer = this.#context.timers.setTimer(delayMs, ring);
   }
 
-  /** Reports a failed attempt once in each outage, and each new refusal. */
+  /**
+   * Reports the first failed attempt of an outage, and after that only refusals with a new reason.
+   */
   #maybeReportFailure(): void {
     if (this.#failure?.isCrossing === true) return;
     const isUnreported = this.#reported.size === 0 ||

@@ -4,7 +4,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { concatBytes } from "@raftkv/core/bytes";
 import { encodeIdField, encodeIncarnation, PROOF_BYTES } from "./handshake_frame.ts";
 
-/** The content of the handshake before the proof, which signs all of it. */
+/** The fields that the two sides have exchanged in a handshake. A proof signs all of them. */
 export interface Transcript {
   /** Oldest protocol version the dialer offered. */
   readonly versionMin: number;
@@ -28,14 +28,17 @@ export interface Transcript {
   readonly dialerIncarnation: string | null;
   /** The id of the acceptor's data directory. */
   readonly acceptorIncarnation: string | null;
-  /** Whether the proof is for an introduction, and so opens no link; false if not given. */
+  /** Whether the proof is for peer discovery, and so cannot open a link. Default: false. */
   readonly isIntroduction?: boolean;
 }
 
-/** The side that creates a proof, which signs it, so that no proof can be sent back. */
+/**
+ * The side that creates a proof. The role is signed too, so that a proof cannot be reflected back
+ * to its sender.
+ */
 export type ProofRole = "dialer" | "acceptor";
 
-/** Creates and verifies proofs. */
+/** Creates and verifies the proofs by which two nodes show that they know the cluster secret. */
 export interface PeerAuthenticator {
   /** Creates the proof of this node in the given role. */
   prove(transcript: Transcript, role: ProofRole): Promise<Uint8Array<ArrayBuffer>>;
@@ -59,7 +62,7 @@ const INTRODUCTION_PREFIX = new TextEncoder().encode("raftkv peer introduction")
 export function peerAuthenticatorOf(secret: string | undefined): PeerAuthenticator {
   if (secret === undefined) return WITHOUT_SECRET;
   if (secret === "") throw new RangeError("Cannot use the cluster secret: It is empty");
-  // Web Crypto would answer from another thread, at a time that no simulation can repeat.
+  // Not Web Crypto: it finishes on another thread, at a time that a simulation cannot reproduce.
   const sign = (transcript: Transcript, role: ProofRole) =>
     new Uint8Array(
       createHmac("sha256", secret).update(encodeTranscript(transcript, role)).digest(),
@@ -73,7 +76,10 @@ export function peerAuthenticatorOf(secret: string | undefined): PeerAuthenticat
   };
 }
 
-/** Creates an authenticator that proves with the first of the present secrets, and accepts any. */
+/**
+ * Creates an authenticator for rotating secrets. It signs with the first of the current secrets,
+ * and accepts any of them.
+ */
 export function rotatingAuthenticator(secrets: () => readonly string[]): PeerAuthenticator {
   return {
     prove: (transcript, role) => peerAuthenticatorOf(secrets()[0]).prove(transcript, role),
@@ -92,7 +98,10 @@ const WITHOUT_SECRET: PeerAuthenticator = {
   verify: (_transcript, _role, proof) => Promise.resolve(proof.every((byte) => byte === 0)),
 };
 
-/** Encodes a transcript. With parts of fixed size no two transcripts have the same bytes. */
+/**
+ * Encodes a transcript for signing. Its parts have fixed sizes, so no two transcripts have the same
+ * bytes.
+ */
 function encodeTranscript(transcript: Transcript, role: ProofRole): Uint8Array<ArrayBuffer> {
   const { clusterId, acceptorClusterId = clusterId } = transcript;
   return concatBytes([

@@ -1,25 +1,28 @@
-// The rosters that two nodes show each other at the end of a handshake, behind the proofs.
+// The member lists that two nodes exchange at the end of a handshake, once both are authenticated.
 
 import { decodeConfiguration, DecodeError, encodeConfiguration } from "@raftkv/core/codec";
 import { configurationOf, type NodeId, type Roster } from "@raftkv/core/raft";
 import type { HandshakeFrame } from "./handshake_frame.ts";
 
-/** The part of a node that compares rosters. */
+/** Supplies a node's member list for the handshake, and checks those of its peers. */
 export interface RosterExchange {
-  /** The present roster of the node. */
+  /** The node's current member list. */
   readonly roster: Roster;
-  /** Takes the roster of a peer that has proven its identity. Returns whether the two may link. */
+  /** Checks the member list of an authenticated peer. Returns whether the two nodes may link. */
   onRoster(peer: Roster): boolean;
 }
 
-/** Returns the field of a frame that shows the node's roster; none without an exchange. */
+/**
+ * Returns the frame field that carries the node's encoded member list, or no field if `exchange` is
+ * undefined.
+ */
 export function rosterField(exchange: RosterExchange | undefined): Pick<HandshakeFrame, "roster"> {
   if (exchange === undefined) return {};
   return { roster: encodeConfiguration(configurationOf(exchange.roster.members)) };
 }
 
 /**
- * Hands the roster of a peer to the node, and returns whether the two may link.
+ * Decodes a peer's member list, has the node check it, and returns whether the two may link.
  *
  * @param sender The peer's hello or welcome, whose ids its proof covers.
  */

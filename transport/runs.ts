@@ -1,20 +1,27 @@
 // Detects a peer that runs twice, for example because its machine was copied.
 //
-// Each process has a random id, its run. If an earlier run connects again after a later one has
-// appeared, both are running and would vote and acknowledge as one member. The later one is refused.
+// Each process has a random id, called its `run`. If an earlier process connects again after a
+// later one has appeared, both are running and would vote and acknowledge as one member. The later
+// one is refused.
 
 import type { Refusal } from "./handshake_frame.ts";
 import type { LinkContext, PeerLink } from "./peer_link.ts";
 
-/** The processes that have dialled as one peer. */
+/**
+ * Tracks the processes that have dialed with one peer's id, and refuses the later one if two are
+ * running at once.
+ */
 export class Runs {
   readonly #link: PeerLink;
   readonly #context: Pick<LinkContext, "timers" | "limits">;
   #current: string | null = null;
-  /** The earlier runs, the oldest first. */
+  /** The ids of the peer's earlier processes, oldest first. */
   #former: readonly string[] = [];
   #barred: string | null = null;
-  /** A new run that waits whether the current one connects again. */
+  /**
+   * A new process that is refused for now, while this node waits to see whether the current one
+   * reconnects.
+   */
   #waiting: { readonly run: string; readonly cancel: () => void } | null = null;
 
   constructor(link: PeerLink, context: Pick<LinkContext, "timers" | "limits">) {
@@ -23,11 +30,11 @@ export class Runs {
   }
 
   /**
-   * Returns the reason to refuse a run that has proven its identity, or null. A new run never takes
-   * over an open link: a copy would acknowledge entries that the original lacks. This node closes the
-   * link instead, and gives the process at its other end time to dial again.
+   * Returns the reason to refuse an authenticated process, or null. A new process never takes over
+   * an open link, since a copy would acknowledge entries that the original lacks. This node closes
+   * the link instead, and gives the process at its other end time to dial again.
    *
-   * @param run Null from a release that sends none.
+   * @param run The id of the process; null if its release sends none.
    */
   objectionTo(run: string | null): Refusal | null {
     if (run === null || run === this.#current || this.#former.includes(run)) return null;
@@ -41,7 +48,10 @@ export class Runs {
     return this.#waiting === null ? null : "superseded";
   }
 
-  /** Records a run whose link opens. */
+  /**
+   * Records the process with which a link is opening. If that is an earlier process, the later one
+   * is barred.
+   */
   admit(run: string | null): void {
     if (run === null) return;
     if (run === this.#current) this.#barred = this.#waiting?.run ?? this.#barred;
@@ -55,15 +65,15 @@ export class Runs {
     this.stopWaiting();
   }
 
-  /** Ends the wait of a new run, and its timer. */
+  /** Stops holding back a new process, and cancels the timer for that. */
   stopWaiting(): void {
     this.#waiting?.cancel();
     this.#waiting = null;
   }
 }
 
-/** Most earlier runs to remember. One that still runs connects again within seconds. */
+/** The most earlier processes to remember. One that is still running reconnects within seconds. */
 const FORMER_MAX = 8;
 
-/** A new run waits for so many of the longest pauses between two attempts. */
+/** A new process is held back for this many times the longest delay between two dial attempts. */
 const REDIALS = 5;

@@ -11,12 +11,14 @@ export function hasTls(url: string): boolean {
 }
 
 /**
- * Connects with TCP_NODELAY. The signal ends the attempt, but not a connection that was handed out.
+ * Connects with TCP_NODELAY. The signal ends the attempt, but has no effect once the connection is
+ * returned.
  *
  * @throws {Error} if the lookup or the connection fails
  */
 export async function connectTcp(address: Address, signal: AbortSignal): Promise<Socket> {
-  // A permission for a name counts only if Deno looks it up while it connects.
+  // Deno honours a permission for a host name only if it resolves the name itself while it
+  // connects.
   if (!isPermitted()) {
     return await systemLookups.accompany(address, signal, () => openPermitted(address, signal));
   }
@@ -25,8 +27,9 @@ export async function connectTcp(address: Address, signal: AbortSignal): Promise
 }
 
 /**
- * Connects, and skips the addresses that the permissions do not cover. That for a name covers only its
- * first address. At any other Deno throws in a callback of its own, where no caller can catch it.
+ * Connects, and skips the IP addresses that `--allow-net` does not cover. A permission for a host
+ * name covers only its first address. For any other, Deno throws in a callback of its own, where no
+ * caller can catch the error.
  */
 function openPermitted(address: Address, signal: AbortSignal): Promise<Socket> {
   const blockList = new BlockList();
@@ -58,7 +61,7 @@ async function established(
   } catch (error) {
     socket.destroy();
     if (!(error instanceof AggregateError)) throw error;
-    // The failure of a host with several addresses has no message.
+    // The error for a host with several addresses has no message, so build one.
     const reasons = [
       ...error.errors.filter(({ code }) => code !== "ERR_IP_BLOCKED").map(({ message }) => message),
       ...Array.from(uncovered, (host) => `--allow-net does not cover ${host}`),

@@ -10,9 +10,9 @@ import type { Member, NodeId, Transport, TransportEvents } from "@raftkv/core";
 
 /** A node of a network under test. */
 export interface ContractNode {
-  /** Its transport. */
+  /** The node's transport, which the tests exercise. */
   readonly transport: Transport;
-  /** Its id and URL. */
+  /** The node's id and URL, for the `setPeers` of other nodes. */
   readonly member: Member;
 }
 
@@ -20,23 +20,23 @@ export interface ContractNode {
 export interface ContractNetwork {
   /** Starts a node. */
   open(id: NodeId, events: TransportEvents): Promise<ContractNode>;
-  /** Breaks the link between two nodes until it is healed. */
+  /** Breaks the link between two nodes until `heal` is called for them. */
   cut(a: NodeId, b: NodeId): void;
   /** Allows the link between two nodes again. */
   heal(a: NodeId, b: NodeId): void;
-  /** Closes the network after its nodes. */
+  /** Closes the network. It is called at the end of each test, after the nodes were closed. */
   close(): Promise<void>;
 }
 
 /** An implementation under test. */
 export interface TransportSubject {
-  /** Its name, with which the tests' names begin. */
+  /** The name of the implementation, with which the names of its tests begin. */
   readonly name: string;
   /** Creates an empty network. */
   readonly network: () => ContractNetwork;
 }
 
-/** Registers one test; `Deno.test` is one. */
+/** A function that registers one test, such as `Deno.test`. */
 export type RegisterTest = (name: string, body: () => Promise<void>) => void;
 
 /** Records the events of a transport, and waits for them. */
@@ -333,7 +333,7 @@ async function closeAll(...nodes: readonly TestNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.transport.close()));
 }
 
-/** Returns bytes in which no part equals another. */
+/** Returns `size` bytes in a pattern that makes misplaced parts of a message noticeable. */
 function pattern(size: number): Uint8Array {
   const bytes = new Uint8Array(size);
   for (let i = 0; i < size; i++) bytes[i] = i * 31 + (i >> 8);

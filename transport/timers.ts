@@ -10,8 +10,9 @@ export interface Timers {
   setTimer(delayMs: number, ring: () => void): () => void;
 
   /**
-   * Returns the delay until the next round of periodic work. A host shifts it a little, so that all
-   * its periodic work wakes the process once. Default: the interval.
+   * Returns the delay until the next round of work that repeats every `intervalMs`. A host may
+   * shift it a little, so that all its periodic work shares one wake-up of the process. Default:
+   * `intervalMs`.
    */
   nextRoundMs?(intervalMs: number): number;
 }

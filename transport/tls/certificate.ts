@@ -1,5 +1,5 @@
-// Reads the fields of an X.509 certificate (RFC 5280, section 4). The runtime shows only some of them.
-// Object identifiers are the hex digits of their content.
+// Reads the fields of an X.509 certificate (RFC 5280, section 4). The runtime exposes only some of
+// them. Object identifiers are represented as the hex digits of their DER content.
 
 import {
   contentOf,
@@ -12,23 +12,23 @@ import {
 } from "./der.ts";
 import { type DistinguishedName, latin1Of, parseName } from "./distinguished_name.ts";
 
-/** A certificate. */
+/** The parsed fields of an X.509 certificate. */
 export interface Certificate extends Extensions {
-  /** Its bytes in Base64. */
+  /** The whole certificate in Base64, which serves as its identity. */
   readonly id: string;
-  /** 1, 2 or 3. */
+  /** The X.509 version: 1, 2 or 3. */
   readonly version: number;
   readonly subject: DistinguishedName;
   readonly issuer: DistinguishedName;
-  /** The first moment of its validity, in milliseconds since 1970. */
+  /** The start of the validity period (notBefore), in milliseconds since 1970. */
   readonly startsMs: number;
-  /** The last one. */
+  /** The end of the validity period (notAfter), inclusive, in milliseconds since 1970. */
   readonly expiresMs: number;
   /** The SubjectPublicKeyInfo. */
   readonly publicKey: Uint8Array;
-  /** Whether it has the unique identifiers of version 2. */
+  /** Whether it has an issuerUniqueID or subjectUniqueID, which X.509 version 2 introduced. */
   readonly hasUniqueIds: boolean;
-  /** The bytes that its issuer has signed. */
+  /** The TBSCertificate: the bytes that the issuer has signed. */
   readonly signed: Uint8Array;
   /** The AlgorithmIdentifier of the signature. */
   readonly algorithm: Uint8Array;
@@ -39,25 +39,25 @@ export interface Certificate extends Extensions {
 export interface Extensions {
   /** Whether its basic constraints make it a CA. */
   readonly isAuthority: boolean | null;
-  /** The most CAs that may follow it on the way to a peer's certificate. */
+  /** The pathLenConstraint: the most intermediate CAs between this CA and a peer's certificate. */
   readonly pathLengthMax: number;
   /** The first eight bits of its key usage. */
   readonly keyUsage: number | null;
-  /** Its extended key usage. */
+  /** The object identifiers in its extended key usage. */
   readonly purposes: readonly string[] | null;
   /** Its subject alternative names. */
   readonly names: readonly DerElement[];
   /** The permitted subtrees of its name constraints. */
   readonly permitted: readonly DerElement[];
-  /** The excluded ones. */
+  /** The excluded subtrees of its name constraints. */
   readonly excluded: readonly DerElement[];
   readonly keyId: string | null;
   readonly issuerKeyId: string | null;
-  /** The critical extensions that the check does not know. */
+  /** The object identifiers of its critical extensions that this code does not support. */
   readonly unknownCritical: readonly string[];
 }
 
-/** Returns the certificate in DER; null if it is malformed. */
+/** Parses a DER-encoded certificate. Returns null if it is malformed. */
 export function parseCertificate(der: Uint8Array): Certificate | null {
   try {
     return readCertificate(der);
@@ -66,7 +66,7 @@ export function parseCertificate(der: Uint8Array): Certificate | null {
   }
 }
 
-/** Returns the DER of each certificate in a PEM text, without those that are not Base64. */
+/** Returns the DER of each certificate in a PEM text, and skips blocks that are not valid Base64. */
 export function decodePem(text: string): Uint8Array[] {
   const blocks = text.matchAll(/-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----([^-]*)-----END/g);
   return [...blocks].flatMap(([, base64]) => {
@@ -157,7 +157,7 @@ function readExtensions(list: Uint8Array | null): Extensions {
       (value) => fieldsOf(value).rest(TAG.oid).map(({ content }) => content.toHex()),
     ),
     names: read(ALTERNATIVE_NAMES, (value) => fieldsOf(value).rest()) ?? [],
-    // These two only tell which issuer to try first.
+    // The two key ids only decide which issuer to try first.
     keyId: read(SUBJECT_KEY_ID, (value) => value.subarray(2).toHex()),
     issuerKeyId: read(AUTHORITY_KEY_ID, (value) => fieldsOf(value).optional(0x80)?.toHex() ?? null),
     unknownCritical,
@@ -178,7 +178,7 @@ function readNameConstraints(value: Uint8Array) {
     new DerReader(fields.optional(tag) ?? new Uint8Array()).rest().map(({ encoded }) => {
       const subtree = fieldsOf(encoded);
       const base = subtree.next();
-      // The profile allows neither a minimum nor a maximum.
+      // RFC 5280 allows neither a minimum nor a maximum here.
       subtree.end();
       return base;
     });
@@ -197,7 +197,10 @@ const DISTRIBUTION_POINTS = "551d1f";
 const AUTHORITY_KEY_ID = "551d23";
 const EXTENDED_KEY_USAGE = "551d25";
 
-/** The same as in the runtime's handshake, which cannot use a certificate with another one. */
+/**
+ * The extensions that may be marked critical. The list matches that of the runtime's TLS handshake,
+ * which rejects a certificate with any other critical extension.
+ */
 const MAY_BE_CRITICAL = [
   KEY_USAGE,
   ALTERNATIVE_NAMES,

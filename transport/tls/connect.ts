@@ -1,5 +1,5 @@
-// Opens a connection with TLS, and hands it out only after the server has passed the check. So no
-// caller can send a credential to another server.
+// Opens a TLS connection, and returns it only after the server's certificate has been verified. So
+// no caller can send a credential to the wrong server.
 
 import { once } from "node:events";
 import { isIP } from "node:net";
@@ -13,19 +13,22 @@ import { peerChainOf } from "./peer_chain.ts";
 import { loadSignatures } from "./signature.ts";
 import { type Shown, Trust } from "./trust.ts";
 
-/** The options of a connection. */
+/** Options of `connectTls`. */
 export interface ConnectTlsOptions {
   /** The CAs in PEM, in place of the runtime's. */
   readonly ca?: string | undefined;
   /** The certificate of this side, in PEM. */
   readonly cert?: string | undefined;
-  /** Its private key. */
+  /** The private key of `cert`. */
   readonly key?: string | undefined;
   /** The protocol to ask for by ALPN. */
   readonly protocol: "h2" | "http/1.1";
-  /** Ends the attempt. It does nothing to a connection that was handed out. */
+  /** Aborts the attempt. It has no effect once the connection is returned. */
   readonly signal: AbortSignal;
-  /** Receives what a server has shown that `ca` accepts, before the connection is handed out. */
+  /**
+   * Called with the server's certificates once `ca` has accepted them, before the connection is
+   * returned.
+   */
   readonly onServer?: ((shown: Shown) => void) | undefined;
 }
 
@@ -74,8 +77,9 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
 }
 
 /**
- * Runs the client's side of a handshake. It accepts any server: the caller must judge it. The
- * socket must be connected, since Deno never frees a TLS socket that has failed to connect.
+ * Runs the client's side of a TLS handshake. It accepts any server, so the caller must verify the
+ * certificate. The socket must be connected, since Deno never frees a TLS socket that has failed to
+ * connect.
  *
  * @throws {Error} if the handshake fails
  */
@@ -85,7 +89,7 @@ export async function handshakeAsClient(
 ): Promise<TLSSocket> {
   const socket = connect({
     ...options,
-    // Our own check says more than the runtime's alert, and compares the host.
+    // Our own check gives a better reason than the runtime's alert, and also compares the host.
     rejectUnauthorized: false,
     checkServerIdentity: () => undefined,
   });
@@ -103,8 +107,9 @@ export async function handshakeAsClient(
 }
 
 /**
- * Waits until a server answers a handshake, on a connection that carries nothing else. Deno's own TLS keeps
- * its socket until the handshake ends, even after `close`, so each dial of a frozen server would leave one.
+ * Probes whether a server responds to a TLS handshake, on a separate connection that is then
+ * closed. Deno's own TLS keeps its socket until the handshake ends, even after `close`, so each
+ * dial of a frozen server would otherwise leak one.
  *
  * @throws {Error} if the TCP connection fails, or the signal aborts
  */
@@ -114,7 +119,7 @@ async function awaitGreeting(address: Address, signal: AbortSignal): Promise<voi
   try {
     (await handshakeAsClient({ ...address, ...name, socket: plain }, signal)).destroy();
   } catch {
-    // A refusal is an answer, too. The real attempt explains it.
+    // A refusal also shows that the server responds. The real attempt reports the reason.
     signal.throwIfAborted();
   } finally {
     plain.destroy();
@@ -134,7 +139,7 @@ async function connectByRuntime(
   if (cert !== undefined && key !== undefined) {
     connection = await Deno.connectTls({ ...options, port, cert, key });
   } else {
-    // This way allows TCP_NODELAY, and only the other a certificate.
+    // `Deno.startTls` allows TCP_NODELAY, but only `Deno.connectTls` takes a client certificate.
     const plain = await Deno.connect({ hostname, port, signal });
     plain.setNoDelay(true);
     connection = await Deno.startTls(plain, options);

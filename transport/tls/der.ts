@@ -1,6 +1,7 @@
-// Reads DER (X.690), and nothing that is only similar. When the runtime dials, it skips the proof of
-// the key for a certificate that it cannot read. A lenient reader would find a sound signature in
-// such a certificate, which anybody can make from a public one.
+// Reads DER (X.690) strictly, and rejects anything that is only similar. When the runtime dials a
+// server whose certificate it cannot parse, it does not check that the server owns the key. Anybody
+// can make such a certificate by re-encoding a public one, and a lenient reader would find a valid
+// signature in it.
 
 /** The tags that certificates use. */
 export const TAG = {
@@ -15,16 +16,19 @@ export const TAG = {
   set: 0x31,
 } as const;
 
-/** One value. */
+/** One DER value, with its tag and content. */
 export interface DerElement {
   readonly tag: number;
   /** The bytes after tag and length. */
   readonly content: Uint8Array;
-  /** All its bytes. */
+  /** The whole encoding, including tag and length. */
   readonly encoded: Uint8Array;
 }
 
-/** Reads values in their order. Every method throws a `RangeError` for bytes that do not fit. */
+/**
+ * Reads values in their order. Every method throws a `RangeError` if the bytes are malformed or not
+ * what it expects.
+ */
 export class DerReader {
   readonly #bytes: Uint8Array;
   #at = 0;
@@ -49,7 +53,7 @@ export class DerReader {
     return { tag: found, content: encoded.subarray(headBytes), encoded };
   }
 
-  /** Reads the content of the next value if that has the tag. */
+  /** Reads the next value's content if it has this tag. Otherwise reads nothing, and returns null. */
   optional(tag: number): Uint8Array | null {
     return this.#bytes[this.#at] === tag ? this.next().content : null;
   }
@@ -81,7 +85,7 @@ export class DerReader {
   }
 }
 
-/** Returns the content of bytes that are exactly one value with the tag. */
+/** Returns the content of the single DER value in `bytes`, which must have this tag. */
 export function contentOf(bytes: Uint8Array, tag: number): Uint8Array {
   const reader = new DerReader(bytes);
   const { content } = reader.next(tag);
@@ -89,18 +93,22 @@ export function contentOf(bytes: Uint8Array, tag: number): Uint8Array {
   return content;
 }
 
-/** Returns a reader of the values in bytes that are exactly one SEQUENCE. */
+/** Returns a reader over the fields of the single SEQUENCE in `bytes`. */
 export function fieldsOf(bytes: Uint8Array): DerReader {
   return new DerReader(contentOf(bytes, TAG.sequence));
 }
 
-/** Returns the value of the content of an INTEGER that is not negative. */
+/** Decodes the content of a DER INTEGER, which must not be negative. */
 export function naturalOf(content: Uint8Array): bigint {
   requireForm(content.length > 0 && content[0]! < 0x80);
   return BigInt(`0x${content.toHex()}`);
 }
 
-/** @throws {RangeError} if the condition is false */
+/**
+ * Asserts that the DER being read is well-formed.
+ *
+ * @throws {RangeError} if the condition is false
+ */
 export function requireForm(isRight: boolean): asserts isRight {
   if (!isRight) throw new RangeError("Cannot read the certificate: It is not well-formed DER");
 }

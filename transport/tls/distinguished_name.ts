@@ -1,18 +1,23 @@
-// Reads the subject or issuer of a certificate. The runtime takes every kind of string for UTF-8.
+// Reads the subject or issuer of a certificate. The runtime cannot be used for that, since it
+// decodes every ASN.1 string type as UTF-8.
 
 import { type DerElement, DerReader, fieldsOf, TAG } from "./der.ts";
 
 /** A subject or issuer (RFC 5280, section 4.1.2.4). */
 export interface DistinguishedName {
-  /** Its bytes in hex. Two names are the same if these are. */
+  /** The encoded name in hex. Two names are equal only if their ids are. */
   readonly id: string;
-  /** Its usual attributes for a message, such as `O=Shop, CN=n1`. */
+  /** The name's common attributes as text for messages, such as `O=Shop, CN=n1`. */
   readonly text: string;
   /** Its common name; null unless it has exactly one, in a known encoding. */
   readonly commonName: string | null;
 }
 
-/** @throws {RangeError} if the bytes are no name */
+/**
+ * Parses a DER-encoded distinguished name.
+ *
+ * @throws {RangeError} if the bytes are malformed
+ */
 export function parseName(encoded: Uint8Array): DistinguishedName {
   const attributes = fieldsOf(encoded).rest(TAG.set)
     .flatMap(({ content }) => new DerReader(content).rest(TAG.sequence))
@@ -30,12 +35,12 @@ export function parseName(encoded: Uint8Array): DistinguishedName {
   };
 }
 
-/** Makes the text of a stranger fit for one line of a log. */
+/** Makes untrusted text safe for one line of a log: truncates it, and replaces control characters. */
 export function printable(text: string): string {
   return text.slice(0, 200).toWellFormed().replace(/\p{C}/gu, "?");
 }
 
-/** Returns a character for each byte. */
+/** Decodes bytes as Latin-1, with one character for each byte. */
 export function latin1Of(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
 }
@@ -62,7 +67,7 @@ const BMP_STRING = 0x1e;
 /** UTF8String, NumericString, PrintableString, IA5String and VisibleString. */
 const ASCII_COMPATIBLE = [0x0c, 0x12, 0x13, 0x16, 0x1a];
 
-/** By object identifier, as the hex digits of its content. */
+/** The short labels of name attributes, keyed by the object identifier in hex. */
 const LABELS: ReadonlyMap<string, string> = new Map([
   ["550403", "CN"],
   ["550406", "C"],

@@ -13,14 +13,18 @@ export function hostsOf({ names }: Certificate): string[] {
   );
 }
 
-/** Returns the host of a URL as a certificate names it. */
+/**
+ * Returns the host of a URL in the form that certificates use: without IPv6 brackets or a trailing
+ * dot.
+ */
 export function hostOf(url: string | URL): string {
   return new URL(url).hostname.replace(/^\[|\]$|\.$/g, "");
 }
 
 /**
- * Whether a certificate names the result of {@linkcode hostOf}. A wildcard stands for the whole first
- * label, before at least two others (RFC 9525, section 6.3). The common name does not count.
+ * Whether a certificate is valid for `host`, which must come from {@linkcode hostOf}. A wildcard
+ * stands for the whole first label, before at least two others (RFC 9525, section 6.3). The common
+ * name does not count.
  */
 export function namesHost({ names }: Certificate, host: string): boolean {
   if (isIP(host) !== 0) {
@@ -31,12 +35,13 @@ export function namesHost({ names }: Certificate, host: string): boolean {
 }
 
 /**
- * Whether the name constraints of a CA allow a certificate (RFC 5280, section 4.2.1.10). A constraint on
- * another form than host names and addresses allows no name of that form.
+ * Whether the name constraints of a CA allow a certificate (RFC 5280, section 4.2.1.10). Only
+ * constraints on host names and IP addresses are evaluated. A constraint on any other type of name
+ * rejects all names of that type.
  */
 export function allowsNames(authority: Certificate, certificate: Certificate): boolean {
   const { permitted, excluded } = authority;
-  // The subject is a name of this form.
+  // The subject counts as a directory name.
   const names = [...certificate.names, { tag: DIRECTORY, content: new Uint8Array() }];
   if (names.length * (permitted.length + excluded.length) > COMPARISONS_MAX) return false;
   return names.every(({ tag, content }) => {
@@ -55,13 +60,13 @@ function ofForm(subtrees: readonly DerElement[], tag: number): Uint8Array[] {
     .map(({ content }) => content);
 }
 
-/** A form of names whose constraints the check can apply. */
+/** A type of name, DNS or IP, for which name constraints can be evaluated. */
 interface Form {
   readonly tag: number;
   isValid(name: Uint8Array): boolean;
   /** Whether every host that the name stands for is in the subtree. */
   isWithin(name: Uint8Array, base: Uint8Array): boolean;
-  /** Whether any may be. */
+  /** Whether any host that the name stands for may be in the subtree. */
   touches(name: Uint8Array, base: Uint8Array): boolean;
 }
 
@@ -109,5 +114,5 @@ const FORMS: ReadonlyMap<number, Form> = new Map([
   }],
 ]);
 
-/** Bounds the work for one certificate and one CA. */
+/** The most comparisons of names with constraints, for one certificate and one CA. */
 const COMPARISONS_MAX = 20_000;

@@ -4,22 +4,31 @@
 import { type Certificate, isSelfIssued } from "./certificate.ts";
 import { allowsNames, hostsOf, namesHost } from "./names.ts";
 
-/** A peer's certificate, then its issuers up to a configured one. It may be that one itself. */
+/**
+ * A certificate chain: the peer's certificate, then its issuers up to a configured CA. The peer's
+ * certificate may itself be the configured one.
+ */
 export type Path = readonly [Certificate, ...Certificate[]];
 
-/** The side that a certificate must identify. A `host` of null stands for any host. */
+/**
+ * What a certificate must be valid for: a TLS client, or the server of a host. A `host` of null
+ * accepts any host.
+ */
 export type Role =
   | { readonly kind: "client" }
   | { readonly kind: "server"; readonly host: string | null };
 
-/** Returns the reason why no issuer could make a peer's own certificate count, or null. */
+/** Returns the reason why a peer's own certificate is unacceptable whoever issued it, or null. */
 export function faultOfForm({ version, hasUniqueIds }: Certificate): string | null {
-  // The runtime does not ask for the proof of the key of a certificate that it cannot read.
+  // The runtime cannot parse such a certificate, and then does not check that the peer owns its
+  // key.
   if (version !== 3) return `The certificate is X.509 version ${version}; issue one of version 3`;
   return hasUniqueIds ? "The certificate has the unique identifiers of X.509 version 2" : null;
 }
 
-/** Returns the reason why a path does not identify the role at a time, or null. */
+/**
+ * Returns the reason why a certificate chain is not valid for `role` at `nowMs`, or null if it is.
+ */
 export function faultOfPath(
   path: Path,
   { role, nowMs }: { readonly role: Role; readonly nowMs: number },
@@ -28,7 +37,10 @@ export function faultOfPath(
     faultOfHost(path[0], role) ?? faultOfConstraints(path) ?? faultOfExtensions(path);
 }
 
-/** Returns the reason why one of a certificate and its issuers is not valid at a time, or null. */
+/**
+ * Returns a message if a certificate in the chain is expired or not valid yet at `nowMs`, else
+ * null.
+ */
 export function faultOfDates(path: Path, nowMs: number): string | null {
   const wrong = path.find((each) => !isCurrent(each, nowMs));
   if (wrong === undefined) return null;
@@ -43,7 +55,7 @@ export function isCurrent({ startsMs, expiresMs }: Certificate, nowMs: number): 
   return startsMs <= nowMs && nowMs <= expiresMs;
 }
 
-/** The reason to refuse a CA's certificate as that of a peer. */
+/** The message for a peer that presents a CA certificate as its own. */
 export const IS_AUTHORITY = "It is a CA certificate; issue one with basicConstraints=CA:FALSE";
 
 function faultOfIssuers([leaf, ...issuers]: Path): string | null {
@@ -62,7 +74,10 @@ function faultOfIssuers([leaf, ...issuers]: Path): string | null {
   return leaf.isAuthority === true && issuers.length > 0 ? IS_AUTHORITY : null;
 }
 
-/** Whether a configured certificate without basic constraints may issue, as it may for OpenSSL. */
+/**
+ * Whether a configured certificate without basic constraints still counts as a CA, by the same rule
+ * as in OpenSSL.
+ */
 function isOldAuthority(certificate: Certificate): boolean {
   return certificate.version === 1 ? isSelfIssued(certificate) : certificate.keyUsage !== null;
 }
@@ -135,5 +150,8 @@ const USAGES = {
   },
 } as const;
 
-/** The extensions about policies. Those of a configured CA are no input of the validation. */
+/**
+ * The object identifiers of the policy extensions. They are ignored on the configured CA, even if
+ * critical.
+ */
 const POLICIES = ["551d20", "551d21", "551d24", "551d36"];

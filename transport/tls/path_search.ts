@@ -7,9 +7,12 @@ import { type SignatureResult, verifySignature } from "./signature.ts";
 /** The most certificates of a path, the most issuers to try, and the most signatures to verify. */
 export const SEARCH_LIMITS = { lengthMax: 8, stepsMax: 256, signaturesMax: 16 } as const;
 
-/** One search. It follows names upwards and signatures downwards, so that it uses no stranger's key. */
+/**
+ * One search for certificate chains. It matches issuer names from the peer up to a configured CA,
+ * then verifies signatures from that CA downwards, so that it never computes with an untrusted key.
+ */
 export class PathSearch {
-  /** By id. */
+  /** The configured CAs, by `Certificate.id`. */
   readonly #configured: ReadonlyMap<string, Certificate>;
   /** The configured certificates, then the others that the peer has sent. */
   readonly #candidates: readonly Certificate[];
@@ -18,7 +21,7 @@ export class PathSearch {
   #signatureCount = 0;
   #isCut = false;
   #isUnsupported = false;
-  /** The longest chain of names that has ended nowhere. */
+  /** The longest partial chain that did not end at a configured CA, for the error message. */
   #deadEnd: readonly Certificate[] = [];
 
   constructor(configured: ReadonlyMap<string, Certificate>, sent: readonly Certificate[]) {
@@ -27,7 +30,7 @@ export class PathSearch {
     this.#candidates = [...configured.values(), ...others.values()];
   }
 
-  /** The number of signatures that it has verified or rejected. */
+  /** The number of signatures that this search has checked, whether valid or not. */
   get signatureCount(): number {
     return this.#signatureCount;
   }
@@ -75,14 +78,17 @@ export class PathSearch {
       "the certificate";
   }
 
-  /** Returns the certificates with the name of the issuer, first those with the id of its key. */
+  /** Returns the possible issuers of a certificate by name. Those whose key id matches come first. */
   #issuersOf({ issuer, issuerKeyId }: Certificate): Certificate[] {
     const fits = ({ keyId }: Certificate) => Number(keyId !== null && keyId === issuerKeyId);
     return this.#candidates.filter(({ subject }) => subject.id === issuer.id)
       .sort((a, b) => fits(b) - fits(a));
   }
 
-  /** Whether an issuer has signed a certificate. The configured one has none, and needs none. */
+  /**
+   * Whether an issuer has signed a certificate. The configured CA at the end of a chain has no
+   * `issuer`, and passes.
+   */
   #isSigned(subject: Certificate, issuer: Certificate | undefined): boolean {
     if (issuer === undefined) return true;
     const known = this.#signatures.get(subject) ?? new Map<Certificate, SignatureResult>();

@@ -2,7 +2,7 @@
 
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 
-/** The handle of a socket in Deno. */
+/** The private `_handle` of a `TLSSocket` in Deno, which exposes the peer's raw certificates. */
 interface Handled {
   readonly _handle?: {
     getPeerCertificateChain?(): { readonly certificates: readonly Uint8Array[] } | null;

@@ -5,7 +5,7 @@ import { p521 } from "@noble/curves/nist.js";
 import { sha256, sha384, sha512 } from "@noble/hashes/sha2.js";
 import { mgf1, PKCS1_SHA256, PKCS1_SHA384, PKCS1_SHA512, PSS } from "micro-rsa-dsa-dh/rsa.js";
 
-/** A signature, and what it is made of. */
+/** A signature, with the signed bytes and the parameters of its algorithm. */
 export interface Signed {
   readonly hash: "sha256" | "sha384" | "sha512";
   /** The size of the salt of RSA-PSS; null for every other algorithm. */
@@ -14,7 +14,7 @@ export interface Signed {
   readonly signature: Uint8Array;
 }
 
-/** Whether a signature of ECDSA with SHA-256 belongs to a point of P-521. */
+/** Verifies an ECDSA signature with SHA-256 against a P-521 public key. */
 export function verifyP521(point: Uint8Array, { signed, signature }: Signed): boolean {
   return p521.verify(signature, sha256(signed), point, {
     prehash: false,
@@ -23,7 +23,7 @@ export function verifyP521(point: Uint8Array, { signed, signature }: Signed): bo
   });
 }
 
-/** Whether a signature belongs to the RSA key with a modulus and an exponent. */
+/** Verifies an RSA signature against the public key with modulus `n` and exponent `e`. */
 export function verifyRsa(
   key: { readonly n: bigint; readonly e: bigint },
   { hash, saltBytes, signed, signature }: Signed,

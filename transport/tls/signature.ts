@@ -13,7 +13,10 @@ export type SignatureResult = "verified" | "wrong" | "unsupported";
 
 let rare: typeof import("./rare_signatures.ts") | undefined;
 
-/** Loads the libraries that only a process with TLS needs. Until then, rare signatures are `wrong`. */
+/**
+ * Loads the libraries for the signatures that `node:crypto` cannot verify. Only a process with TLS
+ * needs them. Until they are loaded, such signatures are reported as `wrong`.
+ */
 export async function loadSignatures(): Promise<void> {
   rare ??= await import("./rare_signatures.ts");
 }
@@ -43,7 +46,7 @@ interface Key {
   readonly encoded: Uint8Array;
   /** The point, if the key is on P-521. */
   readonly p521?: Uint8Array;
-  /** The numbers of an RSA key that is too large for the runtime. */
+  /** The modulus and exponent, if this is an RSA key that is too large for the runtime. */
   readonly large?: { readonly n: bigint; readonly e: bigint };
 }
 

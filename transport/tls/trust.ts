@@ -1,7 +1,7 @@
-// The one check of the certificates that a peer shows over `node:tls`, in either direction. The decision
-// of the runtime admits nobody: it accepts any resumed session, checks no dates of a configured CA, and
-// compares only names for version 1. This check needs no memory of earlier handshakes, since a resumed
-// session keeps its whole chain.
+// Verifies the certificates of every peer over `node:tls`, whether client or server. The runtime's
+// own decision is never enough to admit a peer: it accepts any resumed session, checks no dates of
+// a configured CA, and compares only names for version 1. This check needs no memory of earlier
+// handshakes, since a resumed session keeps its whole chain.
 //
 // The check refuses these, which `openssl verify` accepts:
 // - a peer's certificate of version 1, or that of a CA unless it is configured itself;
@@ -20,7 +20,7 @@ import { hostsOf } from "./names.ts";
 import { faultOfForm, faultOfPath, type Path, type Role } from "./path_rules.ts";
 import { PathSearch } from "./path_search.ts";
 
-/** The result of the check. */
+/** The result of verifying a peer's certificates. */
 export type TrustDecision =
   | {
     readonly kind: "accepted";
@@ -31,42 +31,53 @@ export type TrustDecision =
   }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** The certificates of a peer, and its role. */
+/** The certificates that a peer has presented, and whether it acts as a client or a server. */
 export interface Shown {
-  /** Returns its own certificate and then any others, in DER. */
+  /** Returns the peer's own certificate and then any others, in DER. */
   readonly chain: () => readonly Uint8Array[];
   readonly role: Role;
 }
 
-/** The most decisions that one list of CAs remembers. */
+/** The most accepted certificate chains that one `Trust` caches. */
 export const DECISIONS_MAX = 4_096;
 
-/** A decision, and the time for which it holds. */
+/** A cached decision, and the period in which all certificates of its chain are valid. */
 interface Remembered {
   readonly decision: TrustDecision;
   readonly startsMs: number;
   readonly expiresMs: number;
 }
 
-/** One list of CAs. Another list is another object, so that no decision outlives its CA. */
+/**
+ * Verifies peers' certificates against one fixed list of CAs. A new list needs a new instance, so
+ * that no cached decision outlives its CA.
+ */
 export class Trust {
   readonly #configured: ReadonlyMap<string, Certificate>;
-  /** By the digest of role and chain, in the order of their last use. Strangers get no entry. */
+  /**
+   * An LRU cache of accepted chains, keyed by a hash of role and chain. Refused chains are not
+   * cached.
+   */
   readonly #accepted = new Map<string, Remembered>();
   #signatureCount = 0;
 
-  /** @param authorities In PEM, or parsed. A malformed one is left out. */
+  /**
+   * @param authorities The trusted CAs, as PEM text or already parsed. Malformed ones are skipped.
+   */
   constructor(authorities: string | readonly Certificate[]) {
     const all = typeof authorities === "string" ? parseAll(decodePem(authorities)) : authorities;
     this.#configured = new Map(all.map((each) => [each.id, each]));
   }
 
-  /** The signatures that it has checked so far, and the decisions that it remembers. */
+  /** The number of signatures checked so far, and of cached decisions. */
   get counts(): { readonly signatures: number; readonly decisions: number } {
     return { signatures: this.#signatureCount, decisions: this.#accepted.size };
   }
 
-  /** Judges a peer at a time since 1970. It never throws: an error refuses the peer. */
+  /**
+   * Verifies a peer's certificates at `nowMs`, in milliseconds since 1970. It never throws: an
+   * error refuses the peer.
+   */
   judge({ chain, role }: Shown, nowMs: number): TrustDecision {
     try {
       return this.#judge(chain(), role, nowMs);
@@ -99,7 +110,7 @@ export class Trust {
     return known.decision;
   }
 
-  /** Returns a path that keeps all rules, or the reason why there is none. */
+  /** Returns a certificate chain that satisfies all rules, or the reason why there is none. */
   #findPath([own, ...sent]: readonly Uint8Array[], role: Role, nowMs: number): Path | string {
     const leaf = parseCertificate(own!);
     if (leaf === null) return "It is not well-formed DER";
@@ -119,7 +130,7 @@ export class Trust {
   }
 }
 
-/** Returns the certificates that are well-formed. */
+/** Parses DER-encoded certificates, and skips the malformed ones. */
 export function parseAll(all: readonly Uint8Array[]): Certificate[] {
   return all.flatMap((der) => parseCertificate(der) ?? []);
 }
