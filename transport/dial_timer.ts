@@ -13,7 +13,7 @@ export const LOOKUP_MS_MAX = 10_000;
  * The time limit is divided into this many parts. After each, the timer checks whether the attempt
  * is still waiting for DNS.
  */
-const PARTS = 4;
+const TIME_LIMIT_PARTS = 4;
 
 /** The time limit of one connection attempt, and the callbacks for it. */
 export interface TimedDial {
@@ -29,7 +29,7 @@ export interface TimedDial {
 
 /** Starts the timer of an attempt, and returns the function that cancels it. */
 export function setDialTimer(timers: Timers, dial: TimedDial): () => void {
-  const partMs = dial.limitMs / PARTS;
+  const partMs = dial.limitMs / TIME_LIMIT_PARTS;
   let lookupParts = 0;
   let countedParts = 0;
   let isLookingUp = dial.isLookingUp();
@@ -40,9 +40,9 @@ export function setDialTimer(timers: Timers, dial: TimedDial): () => void {
     const isExcused = (wasLookingUp || isLookingUp) && lookupParts * partMs < dial.lookupMsMax;
     if (isExcused) lookupParts++;
     else countedParts++;
-    if (countedParts === PARTS) return dial.onTimeout();
+    if (countedParts === TIME_LIMIT_PARTS) return dial.onTimeout();
     cancel = timers.setTimer(partMs, onPartOver);
-    if (isExcused && isLookingUp && lookupParts === PARTS) dial.onSlowLookup?.();
+    if (isExcused && isLookingUp && lookupParts === TIME_LIMIT_PARTS) dial.onSlowLookup?.();
   };
   let cancel = timers.setTimer(partMs, onPartOver);
   return () => cancel();

@@ -3,7 +3,7 @@
 // follow a `confirm` frame, or the `refuse` that responds to it. PROTOCOL.md describes the layout.
 
 /** The first protocol version whose handshake exchanges member lists. */
-export const VERSION_ROSTERS = 4;
+export const VERSION_MEMBER_LISTS = 4;
 
 /** Size of every handshake frame in bytes, without an appended member list. */
 export const HANDSHAKE_BYTES = 283;
@@ -129,14 +129,14 @@ export function encodeIncarnation(incarnation: string | null): Uint8Array<ArrayB
  * Encodes the id of the dialer's process, 32 hex digits, for the proof field of a hello, which is
  * otherwise unused.
  */
-export function encodeRun(run: string): Uint8Array<ArrayBuffer> {
+export function encodeProcessId(run: string): Uint8Array<ArrayBuffer> {
   const field = new Uint8Array(PROOF_BYTES);
   field.setFromHex(run);
   return field;
 }
 
 /** Returns the id of the dialer's process from a hello; null if the dialer's release sends none. */
-export function runIn({ proof }: HandshakeFrame): string | null {
+export function processIdIn({ proof }: HandshakeFrame): string | null {
   const hex = proof.subarray(0, INCARNATION_BYTES).toHex();
   return isIncarnation(hex) ? hex : null;
 }
@@ -161,8 +161,8 @@ export function encodeHandshake(frame: HandshakeFrame): Uint8Array<ArrayBuffer> 
 
 /** Decodes a handshake frame. */
 export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
-  const hasRoster = bytes.length > HANDSHAKE_BYTES && mayHaveRoster(bytes);
-  if (bytes.length !== HANDSHAKE_BYTES && !hasRoster) {
+  const hasMemberList = bytes.length > HANDSHAKE_BYTES && mayCarryMemberList(bytes);
+  if (bytes.length !== HANDSHAKE_BYTES && !hasMemberList) {
     return invalid(`Frame has ${bytes.length} bytes, not ${HANDSHAKE_BYTES}`);
   }
   if (MAGIC.some((byte, at) => bytes[at] !== byte)) return invalid("Magic bytes are missing");
@@ -191,20 +191,20 @@ export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
       nonce,
       proof,
       incarnation,
-      ...hasRoster ? { roster: bytes.subarray(HANDSHAKE_BYTES) } : {},
+      ...hasMemberList ? { roster: bytes.subarray(HANDSHAKE_BYTES) } : {},
     },
   };
 }
 
 /** Whether a frame is the first one of peer discovery, rather than of a link's handshake. */
-export function beginsIntroduction(bytes: Uint8Array): boolean {
+export function beginsDiscovery(bytes: Uint8Array): boolean {
   return bytes[KIND_AT] === HANDSHAKE_KINDS.indexOf("introduce") + 1;
 }
 
-function mayHaveRoster(bytes: Uint8Array): boolean {
+function mayCarryMemberList(bytes: Uint8Array): boolean {
   const [code = 0, , versionMax = 0] = bytes.subarray(KIND_AT);
   const kind = HANDSHAKE_KINDS[code - 1];
-  return versionMax >= VERSION_ROSTERS && (kind === "confirm" || kind === "refuse");
+  return versionMax >= VERSION_MEMBER_LISTS && (kind === "confirm" || kind === "refuse");
 }
 
 function parseIdField(bytes: Uint8Array, at: number): string | null {

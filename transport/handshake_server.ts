@@ -2,7 +2,7 @@
 
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
 import { acceptHandshake, type AuthorizePeer, type Claim } from "./handshake.ts";
-import { beginsIntroduction, type Refusal } from "./handshake_frame.ts";
+import { beginsDiscovery, type Refusal } from "./handshake_frame.ts";
 import type { LinkContext } from "./peer_link.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
 
@@ -16,7 +16,7 @@ export interface HandshakeHandlers {
    * Starts peer discovery on an accepted socket. Returns null if the node does not take part in
    * discovery.
    */
-  readonly acceptIntroduction: (io: HandshakeIo) => Handshake | null;
+  readonly acceptDiscovery: (io: HandshakeIo) => Handshake | null;
 }
 
 /** The identity that a dialer claims. */
@@ -73,7 +73,7 @@ export class HandshakeServer {
     socket.listen({
       ...IGNORE_EVENTS,
       onMessage: (bytes) => {
-        if (beginsIntroduction(bytes)) peer.handshake ??= this.#startIntroduction(peer);
+        if (beginsDiscovery(bytes)) peer.handshake ??= this.#startDiscovery(peer);
         peer.handshake ??= this.#startHandshake(peer);
         peer.handshake.onFrame(bytes);
       },
@@ -112,8 +112,8 @@ export class HandshakeServer {
     });
   }
 
-  #startIntroduction(peer: PendingPeer): Handshake | null {
-    return this.#handlers.acceptIntroduction({
+  #startDiscovery(peer: PendingPeer): Handshake | null {
+    return this.#handlers.acceptDiscovery({
       send: (bytes) => peer.socket.send(bytes),
       onEnd: ({ kind }) => {
         if (kind !== "done") return this.#terminate(peer);
@@ -130,7 +130,8 @@ export class HandshakeServer {
   #reportRefusal({ peer, refusal }: { readonly peer: string; readonly refusal: Refusal }): void {
     const refused = `${refusal} ${peer}`;
     if (
-      UNREPORTED.has(refusal) || this.#reported.has(refused) || this.#reported.size >= REPORTED_MAX
+      UNREPORTED_REFUSALS.has(refusal) || this.#reported.has(refused) ||
+      this.#reported.size >= REPORTED_MAX
     ) return;
     this.#reported.add(refused);
     this.#context.events.onPeerRefused?.(peer, refusal);
@@ -155,4 +156,8 @@ const REPORTED_MAX = 16;
  * Refusals that are not reported because they are normal between real peers: two dial each other at
  * once, or one dials before all members know it.
  */
-const UNREPORTED: ReadonlySet<Refusal> = new Set(["wrong_direction", "superseded", "not_a_member"]);
+const UNREPORTED_REFUSALS: ReadonlySet<Refusal> = new Set([
+  "wrong_direction",
+  "superseded",
+  "not_a_member",
+]);

@@ -50,7 +50,7 @@ type ExpectedFrame = {
 };
 
 /** Zero values for the fields that not every frame uses. */
-const UNUSED = {
+const ZERO_FIELDS = {
   refusal: null,
   nonce: new Uint8Array(NONCE_BYTES),
   proof: new Uint8Array(PROOF_BYTES),
@@ -88,8 +88,8 @@ export class HandshakeSession implements Handshake {
   }
 
   /** Sends a frame. Fields that are not given are zero. */
-  send(frame: Omit<HandshakeFrame, keyof typeof UNUSED> & Partial<HandshakeFrame>): void {
-    if (!this.#over) this.#io.send(encodeHandshake({ ...UNUSED, ...frame }));
+  send(frame: Omit<HandshakeFrame, keyof typeof ZERO_FIELDS> & Partial<HandshakeFrame>): void {
+    if (!this.#over) this.#io.send(encodeHandshake({ ...ZERO_FIELDS, ...frame }));
   }
 
   /** Ends the handshake with a result. */

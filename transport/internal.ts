@@ -6,8 +6,12 @@
  */
 
 export { LOOKUP_MS_MAX, setDialTimer, type TimedDial } from "./dial_timer.ts";
-export type { IntroductionRounds } from "./introducer.ts";
-export type { Introduction, IntroductionExchange, ProvenIntroduction } from "./introduction.ts";
+export type { DiscoveryRounds } from "./discovery_runner.ts";
+export type {
+  AuthenticatedDiscoveryMessage,
+  DiscoveryHandler,
+  DiscoveryMessage,
+} from "./discovery_handshake.ts";
 export { systemLookups, UnansweredLookupError } from "./lookup.ts";
 export { SocketMesh } from "./mesh.ts";
 export { LINK_HEADERS, MovingSocket, type MovingSocketOptions } from "./moving_socket.ts";

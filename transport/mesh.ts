@@ -10,14 +10,14 @@ import {
 import { ClosingSockets } from "./closing_sockets.ts";
 import { PROTOCOL_VERSIONS, systemRandomBytes } from "./handshake.ts";
 import { ID_BYTES_MAX, isEncodableId, isIncarnation, type Refusal } from "./handshake_frame.ts";
-import { Introducer, type IntroductionRounds } from "./introducer.ts";
+import { type DiscoveryRounds, DiscoveryRunner } from "./discovery_runner.ts";
 import { MESH_LIMITS, type MeshLimits } from "./mesh_limits.ts";
 import { type LinkContext, type LinkReport, PeerLink } from "./peer_link.ts";
 import type { DialPeer, PeerSocket } from "./peer_socket.ts";
 import { peerAuthenticatorOf, rotatingAuthenticator } from "./proof.ts";
 import { type DialerClaim, HandshakeServer } from "./handshake_server.ts";
 import type { RosterExchange } from "./roster_exchange.ts";
-import { Runs } from "./runs.ts";
+import { DuplicateProcessDetector } from "./duplicate_process_detector.ts";
 import { systemTimers, type Timers } from "./timers.ts";
 
 /** Options of a mesh, which is one node's connections to all its peers. */
@@ -96,8 +96,8 @@ export class SocketMesh implements Mesh {
   /** For each peer, the sequence number of the newest accepted socket that passed the handshake. */
   readonly #serials = new Map<string, number>();
   /** For each peer, the detector of two processes that connect with its id. */
-  readonly #runs = new Map<string, Runs>();
-  #introducer: Introducer | null = null;
+  readonly #processDetectors = new Map<string, DuplicateProcessDetector>();
+  #discovery: DiscoveryRunner | null = null;
   #closing: Promise<void> | null = null;
 
   /** Checks the options as {@linkcode openMeshOver} does, and dials nobody yet. */
@@ -136,7 +136,7 @@ export class SocketMesh implements Mesh {
     this.#handshakeServer = new HandshakeServer(this.#context, {
       authorize: (dialer) => this.#authorize(dialer),
       onAuthenticated: (dialer, socket, version) => this.#onAuthenticated(dialer, socket, version),
-      acceptIntroduction: (io) => this.#introducer?.accept(io) ?? null,
+      acceptDiscovery: (io) => this.#discovery?.accept(io) ?? null,
     });
   }
 
@@ -149,10 +149,10 @@ export class SocketMesh implements Mesh {
    * Starts the periodic rounds of peer discovery, and accepts discovery from other nodes from now
    * on.
    */
-  startIntroductions(rounds: IntroductionRounds): void {
-    invariant(this.#introducer === null, "peer discovery starts only once");
+  startDiscovery(rounds: DiscoveryRounds): void {
+    invariant(this.#discovery === null, "peer discovery starts only once");
     if (this.#closing !== null) return;
-    this.#introducer = new Introducer(this.#context, rounds, ({ peer, incarnation, url }) => {
+    this.#discovery = new DiscoveryRunner(this.#context, rounds, ({ peer, incarnation, url }) => {
       const link = this.#links.get(peer);
       if (link?.accepts(incarnation) === true) link.onFoundAt(url);
     });
@@ -169,8 +169,8 @@ export class SocketMesh implements Mesh {
       if (wanted.has(id)) continue;
       this.#links.delete(id);
       this.#serials.delete(id);
-      this.#runs.get(id)?.stopWaiting();
-      this.#runs.delete(id);
+      this.#processDetectors.get(id)?.stopWaiting();
+      this.#processDetectors.delete(id);
       link.stop();
     }
     for (const peer of peers) {
@@ -213,7 +213,7 @@ export class SocketMesh implements Mesh {
   #addLink(peer: Peer): void {
     const link = new PeerLink(peer, isDialer(this.#nodeId, peer.id), this.#context);
     this.#links.set(peer.id, link);
-    this.#runs.set(peer.id, new Runs(link, this.#context));
+    this.#processDetectors.set(peer.id, new DuplicateProcessDetector(link, this.#context));
     link.start();
   }
 
@@ -227,10 +227,10 @@ export class SocketMesh implements Mesh {
     // The check for duplicate processes may close the link or tell the dialer to stop, so it waits
     // until both sides are authenticated.
     if (!isProven) return null;
-    const objection = this.#runs.get(from)!.objectionTo(run);
+    const refusal = this.#processDetectors.get(from)!.rejectionReason(run);
     // Only a socket that is accepted from now on proves that the earlier process is alive.
-    if (objection === "superseded") this.#serials.set(from, serial);
-    return objection;
+    if (refusal === "superseded") this.#serials.set(from, serial);
+    return refusal;
   }
 
   #onAuthenticated(
@@ -239,15 +239,15 @@ export class SocketMesh implements Mesh {
     version: number,
   ): void {
     this.#serials.set(from, serial);
-    this.#runs.get(from)?.admit(run);
+    this.#processDetectors.get(from)?.admit(run);
     this.#links.get(from)?.adopt(socket, incarnation, version);
   }
 
   async #shutDown(): Promise<void> {
     for (const link of this.#links.values()) link.stop();
-    for (const runs of this.#runs.values()) runs.stopWaiting();
+    for (const detector of this.#processDetectors.values()) detector.stopWaiting();
     this.#links.clear();
-    this.#introducer?.close();
+    this.#discovery?.close();
     this.#handshakeServer.close();
     await this.#context.closingSockets.allClosed();
   }

@@ -12,9 +12,9 @@ import { IGNORE_EVENTS, type PeerSocket, type PeerSocketHandlers } from "./peer_
 export const LINK_HEADERS = { opens: "raftkv-link", moves: "raftkv-moves-link" } as const;
 
 /** The one-byte frame with which the acceptor asks the dialer for a new connection. */
-const RENEW = 0x23;
+const RENEW_FRAME = 0x23;
 /** The one-byte frame that each side sends as its last on the old connection. */
-const MOVED = 0x24;
+const MOVED_FRAME = 0x24;
 
 /**
  * The most bytes of frames from the new connection to hold back until the old one is drained: twice
@@ -54,7 +54,7 @@ export class MovingSocket implements PeerSocket {
   #writing: PeerSocket;
   #move: Move | null = null;
   /** The connection before the last move, which may still be closing. */
-  #left: PeerSocket | null = null;
+  #previous: PeerSocket | null = null;
   #isOpen: boolean;
   #isClosing = false;
   /** Whether another move is due as soon as the link is open and the current move has ended. */
@@ -108,7 +108,7 @@ export class MovingSocket implements PeerSocket {
     if (this.#isClosing) return;
     this.#isOutdated = !this.#isOpen || this.#move !== null;
     if (this.#isOutdated) return;
-    if (redial === null) this.send(Uint8Array.of(RENEW));
+    if (redial === null) this.send(Uint8Array.of(RENEW_FRAME));
     else this.#begin(redial(), { isOpen: false });
   }
 
@@ -130,7 +130,7 @@ export class MovingSocket implements PeerSocket {
   }
 
   #writeTo(socket: PeerSocket): void {
-    this.send(Uint8Array.of(MOVED));
+    this.send(Uint8Array.of(MOVED_FRAME));
     this.#writing = socket;
   }
 
@@ -157,8 +157,8 @@ export class MovingSocket implements PeerSocket {
 
   #onFrame(bytes: Uint8Array): void {
     const type = bytes.length === 1 ? bytes[0] : undefined;
-    if (type === RENEW && this.#options.redial !== null) return this.renew();
-    if (type !== MOVED) return this.#handlers.onMessage(bytes);
+    if (type === RENEW_FRAME && this.#options.redial !== null) return this.renew();
+    if (type !== MOVED_FRAME) return this.#handlers.onMessage(bytes);
     if (this.#move === null) return this.terminate();
     this.#move.isDrained = true;
     this.#finishMove();
@@ -178,8 +178,8 @@ export class MovingSocket implements PeerSocket {
     if (this.#writing === old) this.#writeTo(move.socket);
     this.#reading = move.socket;
     this.#move = null;
-    this.#left?.terminate();
-    this.#left = old;
+    this.#previous?.terminate();
+    this.#previous = old;
     old.listen(IGNORE_EVENTS);
     old.close();
     if (this.#isClosing) move.socket.close();
@@ -195,7 +195,7 @@ export class MovingSocket implements PeerSocket {
       return;
     }
     this.#isClosing = true;
-    for (const each of [this.#reading, move?.socket, this.#left]) {
+    for (const each of [this.#reading, move?.socket, this.#previous]) {
       each?.listen(IGNORE_EVENTS);
       if (each !== socket) each?.terminate();
     }

@@ -53,7 +53,8 @@ interface Failure {
   readonly isCrossing?: boolean;
 }
 
-const NOT_DIALED = "Closed the link, since this node must dial the peer at its configured URL";
+const NOT_DIALED_REASON =
+  "Closed the link, since this node must dial the peer at its configured URL";
 
 /** The most failures that are reported in one outage. */
 const REPORTS_MAX = 16;
@@ -151,7 +152,7 @@ export class PeerLink {
     if (this.isUp && !this.accepts(this.#incarnation)) {
       this.#fail("Refused the peer: other_incarnation", true);
     }
-    if (this.isUp && this.#lacksProof) this.#fail(NOT_DIALED);
+    if (this.isUp && this.#violatesMustBeDialed) this.#fail(NOT_DIALED_REASON);
     if (!dialed) this.start();
   }
 
@@ -199,7 +200,7 @@ export class PeerLink {
    * Whether `mustBeDialed` is set, but the newest socket was accepted, or dialed at a URL other
    * than the peer's configured one.
    */
-  get #lacksProof(): boolean {
+  get #violatesMustBeDialed(): boolean {
     return this.#peer.mustBeDialed === true && this.#dialedUrl !== this.#peer.url;
   }
 
@@ -281,7 +282,7 @@ export class PeerLink {
     this.#wasFound = this.#foundUrl !== null;
     this.#foundUrl = null;
     this.#dialedUrl = url;
-    this.#limitDial(url);
+    this.#startDialTimer(url);
     try {
       this.#socket = dial(peerUrlOf(url));
     } catch (error) {
@@ -295,7 +296,7 @@ export class PeerLink {
     });
   }
 
-  #limitDial(url: string): void {
+  #startDialTimer(url: string): void {
     const { timers, limits: { handshakeMsMax: limitMs } } = this.#context;
     const isLookingUp = () => this.#socket?.isLookingUp?.() ?? false;
     const slowLookup = `DNS did not answer for ${url} within ${limitMs} ms`;
@@ -330,7 +331,7 @@ export class PeerLink {
         if (!this.accepts(result.incarnation)) {
           return this.#fail("Refused the peer: other_incarnation", true);
         }
-        if (this.#lacksProof) return this.#fail(NOT_DIALED);
+        if (this.#violatesMustBeDialed) return this.#fail(NOT_DIALED_REASON);
         this.#incarnation = result.incarnation;
         this.#version = result.version;
         this.#on("authenticated");

@@ -51,7 +51,7 @@ export interface PeerAuthenticator {
 }
 
 const LINK_PREFIX = new TextEncoder().encode("raftkv peer handshake");
-const INTRODUCTION_PREFIX = new TextEncoder().encode("raftkv peer introduction");
+const DISCOVERY_PREFIX = new TextEncoder().encode("raftkv peer introduction");
 
 /**
  * Creates the authenticator of a cluster. Its proofs are HMAC-SHA256 with the secret, or zeros
@@ -105,7 +105,7 @@ const WITHOUT_SECRET: PeerAuthenticator = {
 function encodeTranscript(transcript: Transcript, role: ProofRole): Uint8Array<ArrayBuffer> {
   const { clusterId, acceptorClusterId = clusterId } = transcript;
   return concatBytes([
-    transcript.isIntroduction === true ? INTRODUCTION_PREFIX : LINK_PREFIX,
+    transcript.isIntroduction === true ? DISCOVERY_PREFIX : LINK_PREFIX,
     Uint8Array.of(transcript.versionMin, transcript.versionMax, transcript.version),
     Uint8Array.of(role === "dialer" ? 1 : 2),
     encodeIdField(clusterId),

@@ -16,7 +16,9 @@ export interface RosterExchange {
  * Returns the frame field that carries the node's encoded member list, or no field if `exchange` is
  * undefined.
  */
-export function rosterField(exchange: RosterExchange | undefined): Pick<HandshakeFrame, "roster"> {
+export function memberListField(
+  exchange: RosterExchange | undefined,
+): Pick<HandshakeFrame, "roster"> {
   if (exchange === undefined) return {};
   return { roster: encodeConfiguration(configurationOf(exchange.roster.members)) };
 }
@@ -26,7 +28,7 @@ export function rosterField(exchange: RosterExchange | undefined): Pick<Handshak
  *
  * @param sender The peer's hello or welcome, whose ids its proof covers.
  */
-export function acceptsRoster(
+export function acceptsMemberList(
   exchange: RosterExchange | undefined,
   { sender, roster }: { readonly sender: HandshakeFrame; readonly roster: Uint8Array | undefined },
 ): boolean {

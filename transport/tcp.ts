@@ -23,7 +23,7 @@ export async function connectTcp(address: Address, signal: AbortSignal): Promise
     return await systemLookups.accompany(address, signal, () => openPermitted(address, signal));
   }
   const found = await systemLookups.lookUp(address, signal);
-  return await established(connect({ ...address, lookup: answerWith(found) }), signal);
+  return await waitUntilConnected(connect({ ...address, lookup: lookupReturning(found) }), signal);
 }
 
 /**
@@ -42,14 +42,14 @@ function openPermitted(address: Address, signal: AbortSignal): Promise<Socket> {
     blockList.addAddress(ip, family === 6 ? "ipv6" : "ipv4");
     uncovered.add(host);
   });
-  return established(socket, signal, uncovered);
+  return waitUntilConnected(socket, signal, uncovered);
 }
 
 function isPermitted(host?: string): boolean {
   return Deno.permissions.querySync({ name: "net", ...host && { host } }).state === "granted";
 }
 
-async function established(
+async function waitUntilConnected(
   socket: Socket,
   signal: AbortSignal,
   uncovered: ReadonlySet<string> = new Set(),
@@ -70,7 +70,7 @@ async function established(
   }
 }
 
-function answerWith(found: LookupAddress[]): LookupFunction {
+function lookupReturning(found: LookupAddress[]): LookupFunction {
   return (_host, { all }, onDone) =>
     queueMicrotask(() => onDone(null, all ? found : found[0]?.address ?? "", found[0]?.family));
 }

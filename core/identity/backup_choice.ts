@@ -12,7 +12,7 @@ interface Backup extends StoreIdentity {
 }
 
 /** The backups in a directory that are listed under the same store name. */
-interface Store {
+interface BackupGroup {
   readonly backups: readonly Backup[];
   readonly latest: Backup;
 }
@@ -33,8 +33,8 @@ export function mayBeBackupOf(
  * Returns the store to restore if the directory has backups of exactly one. Otherwise returns null,
  * and the operator must choose.
  */
-export function storeToRestore<S extends Store>(stores: readonly S[]): S | null {
-  return onlyOf(stores);
+export function storeToRestore<S extends BackupGroup>(stores: readonly S[]): S | null {
+  return singleOrNull(stores);
 }
 
 /**
@@ -42,12 +42,12 @@ export function storeToRestore<S extends Store>(stores: readonly S[]): S | null 
  * or, if it has none, all of them provided that they form a single history. Returns an empty list
  * if the operator must choose.
  */
-export function storesToRollBackFrom<S extends Store>(
+export function storesToRollBackFrom<S extends BackupGroup>(
   stores: readonly S[],
   running: StoreIdentity,
 ): readonly S[] {
   const own = historyOf(running, stores);
-  return own.length > 0 ? own : onlyHistoryOf(stores);
+  return own.length > 0 ? own : singleHistoryIn(stores);
 }
 
 /**
@@ -55,7 +55,7 @@ export function storesToRollBackFrom<S extends Store>(
  * stores whose backups were all taken before `own` began count. Returns an empty list unless those
  * form a single history.
  */
-export function predecessorOf<S extends Store & BackedUpStore>(
+export function predecessorOf<S extends BackupGroup & BackedUpStore>(
   own: readonly S[],
   stores: readonly S[],
 ): readonly S[] {
@@ -63,10 +63,10 @@ export function predecessorOf<S extends Store & BackedUpStore>(
   const sinceMs = Math.min(...own.map(existsSinceMs));
   const hadEnded = ({ backups }: BackedUpStore) =>
     backups.every(({ takenAtMs }) => takenAtMs <= sinceMs);
-  return onlyHistoryOf(stores.filter((store) => !own.includes(store) && hadEnded(store)));
+  return singleHistoryIn(stores.filter((store) => !own.includes(store) && hadEnded(store)));
 }
 
-function onlyHistoryOf<S extends Store>(stores: readonly S[]): readonly S[] {
+function singleHistoryIn<S extends BackupGroup>(stores: readonly S[]): readonly S[] {
   return stores.map(({ latest }) => historyOf(latest, stores))
     .find(({ length }) => length === stores.length) ?? [];
 }
@@ -76,17 +76,20 @@ function onlyHistoryOf<S extends Store>(stores: readonly S[]): readonly S[] {
  * store id, then the one with its id. The first is left out if it is ambiguous or if the revisions
  * fell after it. Returns an empty list if several groups with ids match.
  */
-function historyOf<S extends Store>(store: StoreIdentity, stores: readonly S[]): readonly S[] {
+function historyOf<S extends BackupGroup>(
+  store: StoreIdentity,
+  stores: readonly S[],
+): readonly S[] {
   const possible = stores.filter(({ latest }) => mayBeBackupOf(store, latest));
   const withId = possible.filter(({ latest }) => latest.storeId !== null);
   if (withId.length > 1) return [];
-  const before = onlyOf(possible.filter(({ latest }) => latest.storeId === null));
+  const before = singleOrNull(possible.filter(({ latest }) => latest.storeId === null));
   if (before === null) return withId;
   const hasFallen = withId.flatMap(({ backups }) => backups)
     .some(({ revision }) => revision < before.latest.revision);
   return hasFallen ? withId : [before, ...withId];
 }
 
-function onlyOf<T>(items: readonly T[]): T | null {
+function singleOrNull<T>(items: readonly T[]): T | null {
   return items.length === 1 ? items[0]! : null;
 }

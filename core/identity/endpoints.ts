@@ -19,7 +19,7 @@ export function describeStore(store: StoreIdentity, other: StoreIdentity): strin
 }
 
 /** What one node reported when a client checked whether the client's store still has a quorum. */
-export interface Witness {
+export interface NodeStoreReport {
   readonly store: StoreIdentity;
   /** Whether the node's URL has ever served the client's store. */
   readonly wasMember: boolean;
@@ -31,15 +31,15 @@ export interface Witness {
  * Returns the store that has replaced the client's store `own`, for example after a restore.
  * Returns null if the client should stay with `own`.
  *
- * @param witnesses The reports of all known nodes that responded.
+ * @param reports The reports of all known nodes that responded.
  */
 export function successorOf(
   own: StoreIdentity,
-  witnesses: readonly Witness[],
+  reports: readonly NodeStoreReport[],
 ): StoreIdentity | null {
-  const remaining = witnesses.filter(({ store }) => !isOtherStore(own, store));
+  const remaining = reports.filter(({ store }) => !isOtherStore(own, store));
   if (remaining.some(({ lacksQuorum }) => !lacksQuorum)) return null;
-  const changed = witnesses.filter(({ store, wasMember }) => wasMember && isOtherStore(own, store));
+  const changed = reports.filter(({ store, wasMember }) => wasMember && isOtherStore(own, store));
   const [nodes, rivals = []] = groupByStore(changed, ({ store }) => store)
     .toSorted((a, b) => b.length - a.length);
   if (nodes === undefined || nodes.length === rivals.length) return null;

@@ -50,8 +50,8 @@ export {
   describeStore,
   groupByStore,
   isOtherStore,
+  type NodeStoreReport,
   successorOf,
-  type Witness,
 } from "./endpoints.ts";
 export {
   areTwoClusters,
@@ -62,13 +62,13 @@ export {
   type StoreIdentity,
 } from "./relation.ts";
 export {
-  areTwoStores,
-  continuesMembership,
+  belongToDifferentStores,
   isFromSelf,
   isRestored,
+  mayAdoptMemberList,
   memberIn,
-  type NodeView,
-  rosterOf,
+  memberListOf,
+  type NodeMembership,
 } from "./roster.ts";
 export {
   beganAnewAfter,

@@ -39,8 +39,8 @@ export function isRestored(index: number): boolean {
  * record the other's current incarnation: they belong to one store, and the difference comes from
  * an uncommitted entry.
  */
-export function areTwoStores(a: Roster, b: Roster): boolean {
-  if (hasMet(a, b) && hasMet(b, a)) return false;
+export function belongToDifferentStores(a: Roster, b: Roster): boolean {
+  if (knowsIncarnationOf(a, b) && knowsIncarnationOf(b, a)) return false;
   return namesOtherDirectories(a.members, b.members);
 }
 
@@ -64,19 +64,20 @@ export function isFromSelf(response: RosterAnswer, own: Roster): boolean {
  * must also share one that the node knows. Without that condition, a second store that has replaced
  * all its initial members would contradict nothing in the node's log, and would overwrite it.
  */
-export function continuesMembership(peer: NodeView, own: NodeView): boolean {
-  const isNamed = ({ self }: NodeView) =>
+export function mayAdoptMemberList(peer: NodeMembership, own: NodeMembership): boolean {
+  const isNamed = ({ self }: NodeMembership) =>
     peer.members.some(({ id, incarnation }) =>
       id === self.id && !isOtherDirectory(incarnation, self.incarnation)
     );
   const isShared = (member: Member) => compareStores({ members: [member] }, peer) === "same";
   const knowsNone = own.members.every(({ incarnation }) => incarnation === undefined);
-  return isNamed(peer) && isNamed(own) && !areTwoStores(rosterOf(own), rosterOf(peer)) &&
-    (knowsNone || rosterOf(own).members.some(isShared));
+  return isNamed(peer) && isNamed(own) &&
+    !belongToDifferentStores(memberListOf(own), memberListOf(peer)) &&
+    (knowsNone || memberListOf(own).members.some(isShared));
 }
 
 /** A node, and the members of a configuration in its log. */
-export interface NodeView {
+export interface NodeMembership {
   /** The id of the node's cluster. */
   readonly clusterId: string;
   /** The node itself, with its current URL and incarnation. */
@@ -89,12 +90,12 @@ export interface NodeView {
  * Returns a node's member list, including the node itself with its current incarnation, even if it
  * is not a member.
  */
-export function rosterOf({ clusterId, self, members }: NodeView): Roster {
+export function memberListOf({ clusterId, self, members }: NodeMembership): Roster {
   const others = members.filter(({ id }) => id !== self.id);
   return { clusterId, nodeId: self.id, members: [...others, self] };
 }
 
-function hasMet(roster: Roster, peer: Roster): boolean {
+function knowsIncarnationOf(roster: Roster, peer: Roster): boolean {
   const known = memberIn(roster, peer.nodeId)?.incarnation;
   return compareIds(known, memberIn(peer, peer.nodeId)?.incarnation) === "same";
 }

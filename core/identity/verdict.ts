@@ -32,7 +32,7 @@ import {
   type Relation,
 } from "./relation.ts";
 import {
-  areTwoStores,
+  belongToDifferentStores,
   isFromSelf,
   isRestored,
   memberIn,
@@ -48,20 +48,20 @@ export type Facts =
    */
   | { kind: "survey"; own: EmptyNode; surveys: readonly Survey[]; leaders: readonly Leader[] }
   /** A running node with an empty log has received a member list from the URL of a listed member. */
-  | { kind: "roster"; own: Roster; member: NodeId; answer: RosterAnswer }
+  | { kind: "listed_member_response"; own: Roster; member: NodeId; answer: RosterAnswer }
   /**
    * A listed member has told an empty node that it cannot start, but holds the data of `clusterId`.
    */
-  | { kind: "kept_data"; own: Roster; member: NodeId; clusterId: string }
+  | { kind: "member_cannot_start"; own: Roster; member: NodeId; clusterId: string }
   /** An authenticated peer has sent its member list in the handshake of a link. */
   | { kind: "handshake"; own: RosterAnswer; peer: Roster }
   /** Another node has sent the members in its log during peer discovery. */
-  | { kind: "introduction"; own: OwnMembership; members: readonly Member[] }
+  | { kind: "discovery"; own: OwnMembership; members: readonly Member[] }
   /**
    * A peer whose discovery message needed confirmation has returned its members by a linearizable
    * read, which proves that it has a quorum.
    */
-  | { kind: "rival_list"; own: OwnMembership; witness: NodeId; list: MemberList }
+  | { kind: "conflicting_membership"; own: OwnMembership; witness: NodeId; list: MemberList }
   /**
    * A running node has read the member list from another node, to check that it is still a member.
    */
@@ -69,7 +69,7 @@ export type Facts =
   /**
    * A starting node has read the member list, since it has joined and its log names no members yet.
    */
-  | { kind: "first_list"; own: OwnMembership; list: MemberList }
+  | { kind: "member_list_at_start"; own: OwnMembership; list: MemberList }
   /**
    * A node with data was started with `--cluster`. `surveys` are the responses of the listed
    * members.
@@ -91,29 +91,29 @@ export type Facts =
  * why.
  */
 export type Verdict =
-  | Continue
+  | ContinueDecision
   | { readonly action: "wait"; readonly reason: Exclude<HealingStep, { kind: "first_start" }> }
   | Stop;
 
-interface Continue {
+interface ContinueDecision {
   readonly action: "continue";
   /**
    * - `no_proof`: the observation proves nothing.
    * - `member`: a quorum counts the node as a member.
    * - `other_store`: the other node belongs to a different store. Both keep running, but must not
    *   link.
-   * - `doubt`: the node may have to stop, and must ask the other nodes for confirmation.
+   * - `needs_confirmation`: the node may have to stop, and must ask the other nodes for confirmation.
    */
-  readonly reason: "no_proof" | "member" | "other_store" | "doubt";
+  readonly reason: "no_proof" | "member" | "other_store" | "needs_confirmation";
 }
 
 /** A decision that stops the node: it exits, or fences its directory and then exits. */
 export type Stop =
   | { readonly action: "exit"; readonly reason: ExitReason }
-  | FencedByWitness
+  | FencedByPeer
   | { readonly action: "fence"; readonly reason: { kind: "set_back" | "outvoted"; error: Error } };
 
-interface FencedByWitness {
+interface FencedByPeer {
   readonly action: "fence";
   /**
    * `stores` is set if a sole voter stops in favour of another store that has a quorum. It
@@ -153,7 +153,9 @@ export interface Fence {
 }
 
 /** Decides whether the member list of another node forces this node to fence its directory. */
-export function judge(facts: Facts & { kind: "roster" | "handshake" }): Continue | FencedByWitness;
+export function judge(
+  facts: Facts & { kind: "listed_member_response" | "handshake" },
+): ContinueDecision | FencedByPeer;
 /**
  * Decides from an observation whether the node may continue, or must wait, exit or fence its
  * directory.
@@ -162,22 +164,24 @@ export function judge(facts: Facts): Verdict;
 export function judge(facts: Facts): Verdict {
   switch (facts.kind) {
     case "survey":
-      return judgeSurvey(facts);
-    case "roster":
-      return judgeRoster(facts);
-    case "kept_data":
-      return judgeKeptData(facts);
+      return decideEmptyNodeStart(facts);
+    case "listed_member_response":
+      return checkListedMemberResponse(facts);
+    case "member_cannot_start":
+      return checkMemberThatCannotStart(facts);
     case "handshake":
-      return judgeHandshake(facts);
-    case "introduction":
-      return proceed(mayBeEmptiedFounder(facts.own, facts.members) ? "doubt" : "no_proof");
-    case "rival_list":
-      return judgeRivalList(facts);
+      return checkHandshakeMemberList(facts);
+    case "discovery":
+      return proceed(
+        mayHaveLostDataDirectory(facts.own, facts.members) ? "needs_confirmation" : "no_proof",
+      );
+    case "conflicting_membership":
+      return checkConflictingMembership(facts);
     case "member_list":
-    case "first_list":
-      return judgeMemberList(facts);
+    case "member_list_at_start":
+      return checkStillMember(facts);
     case "listed_cluster":
-      return judgeListedCluster(facts);
+      return checkClusterSetting(facts);
     case "own_url":
       // Two processes on copies of one directory could vote twice in a term.
       return isFromSelf(facts.answer, facts.own)
@@ -188,13 +192,13 @@ export function judge(facts: Facts): Verdict {
     case "fence_marker":
       return exit(facts);
     case "failure":
-      return judgeFailure(facts);
+      return decideOnFailure(facts);
   }
 }
 
-type FactsOf<Kind> = Extract<Facts, { kind: Kind }>;
+type ObservationOf<Kind> = Extract<Facts, { kind: Kind }>;
 
-function proceed(reason: Continue["reason"]): Continue {
+function proceed(reason: ContinueDecision["reason"]): ContinueDecision {
   return { action: "continue", reason };
 }
 
@@ -202,7 +206,7 @@ function exit(reason: ExitReason): Stop {
   return { action: "exit", reason };
 }
 
-function fence(kind: Fence["kind"], witness: NodeId): FencedByWitness {
+function fence(kind: Fence["kind"], witness: NodeId): FencedByPeer {
   return { action: "fence", reason: { kind, witness } };
 }
 
@@ -244,7 +248,7 @@ interface Leader {
   readonly clusterId: string;
 }
 
-function judgeSurvey({ own, surveys, leaders }: FactsOf<"survey">): Verdict {
+function decideEmptyNodeStart({ own, surveys, leaders }: ObservationOf<"survey">): Verdict {
   const step = nextHealingStep(own, surveys);
   if (step.kind === "first_start") return proceed("no_proof");
   // A follower's log may be behind, but a leader that does not know the node never will.
@@ -262,8 +266,9 @@ export function nextHealingStep(node: EmptyNode, surveys: readonly Survey[]): He
   let unknown: Member | undefined;
   for (const { member, answer } of surveys) {
     if (answer === null) unknown ??= member;
-    else if (answer === "empty" || answer.index === 0 || awaits(answer, node)) continue;
-    else if (isClusterOf(node, answer)) witnesses.push(member);
+    else if (answer === "empty" || answer.index === 0 || expectsFirstStartOf(answer, node)) {
+      continue;
+    } else if (isClusterOf(node, answer)) witnesses.push(member);
     else unknown ??= member;
   }
   if (witnesses.length > 0) return { kind: "rejoin", witnesses };
@@ -274,7 +279,7 @@ export function nextHealingStep(node: EmptyNode, surveys: readonly Survey[]): He
  * Whether the responding member lists `node` as an initial member of the same cluster, and has not
  * recorded a data directory for it yet.
  */
-function awaits(answer: RosterAnswer, node: EmptyNode): boolean {
+function expectsFirstStartOf(answer: RosterAnswer, node: EmptyNode): boolean {
   return !areTwoClusters(answer, node) &&
     answer.members.some(({ id, incarnation }) => id === node.id && incarnation === undefined);
 }
@@ -288,8 +293,10 @@ function isClusterOf(node: EmptyNode, answer: RosterAnswer): boolean {
     answer.members.some(({ url }) => url === node.url);
 }
 
-function judgeRoster({ own, member, answer }: FactsOf<"roster">): Continue | FencedByWitness {
-  if (recordsDirectory(own, member)) return proceed("no_proof");
+function checkListedMemberResponse(
+  { own, member, answer }: ObservationOf<"listed_member_response">,
+): ContinueDecision | FencedByPeer {
+  if (recordsIncarnationOf(own, member)) return proceed("no_proof");
   const isFromMember = hasName(answer.nodeId, member);
   if (isFromMember && provesLoss({ ...answer, nodeId: member }, own)) {
     return fence("other_directory", member);
@@ -304,8 +311,10 @@ function judgeRoster({ own, member, answer }: FactsOf<"roster">): Continue | Fen
   return fence(hasSuccessor ? "other_directory" : "removed", member);
 }
 
-function judgeKeptData({ own, member, clusterId }: FactsOf<"kept_data">): Verdict {
-  const wouldHideData = !recordsDirectory(own, member) && areTwoClusters({ clusterId }, own);
+function checkMemberThatCannotStart(
+  { own, member, clusterId }: ObservationOf<"member_cannot_start">,
+): Verdict {
+  const wouldHideData = !recordsIncarnationOf(own, member) && areTwoClusters({ clusterId }, own);
   return wouldHideData ? fence("other_cluster", member) : proceed("no_proof");
 }
 
@@ -313,17 +322,19 @@ function judgeKeptData({ own, member, clusterId }: FactsOf<"kept_data">): Verdic
  * Whether the node's configuration records the incarnation of `member`. If so, the node has
  * received data since it sent its query, and has not bootstrapped a store without that member.
  */
-function recordsDirectory(own: Roster, member: NodeId): boolean {
+function recordsIncarnationOf(own: Roster, member: NodeId): boolean {
   return memberIn(own, member)?.incarnation !== undefined;
 }
 
 // Members that lost their data may have bootstrapped a second store despite those checks. They stop
 // when a member of the original store returns.
 
-function judgeHandshake({ own, peer }: FactsOf<"handshake">): Continue | FencedByWitness {
+function checkHandshakeMemberList(
+  { own, peer }: ObservationOf<"handshake">,
+): ContinueDecision | FencedByPeer {
   const isOnPurpose = isRestored(own.index);
   if (!isOnPurpose && provesLoss(peer, own)) return fence("other_directory", peer.nodeId);
-  return proceed(areTwoStores(own, peer) ? "other_store" : "no_proof");
+  return proceed(belongToDifferentStores(own, peer) ? "other_store" : "no_proof");
 }
 
 /**
@@ -346,9 +357,11 @@ export function provesLoss(witness: Roster, own: Roster): boolean {
  * A sole voter stops in favour of its former peers if they have a quorum. That quorum does not show
  * which store came first, so the decision describes both.
  */
-function judgeRivalList({ own, witness, list }: FactsOf<"rival_list">): Verdict {
+function checkConflictingMembership(
+  { own, witness, list }: ObservationOf<"conflicting_membership">,
+): Verdict {
   if (areTwoClusters(own, list)) return proceed("other_store");
-  if (!mayBeEmptiedFounder(own, list.members)) return proceed("no_proof");
+  if (!mayHaveLostDataDirectory(own, list.members)) return proceed("no_proof");
   // Log indexes are comparable only within one store.
   if (relationOf(list, own) !== "other" && isOutdated(list, own)) return proceed("no_proof");
   const stores = { own, other: list };
@@ -360,7 +373,7 @@ function judgeRivalList({ own, witness, list }: FactsOf<"rival_list">): Verdict 
  * then the sole voter of a store that began empty, and `members` records a different incarnation
  * under its name or URL. This is proof only if a quorum confirms `members`.
  */
-function mayBeEmptiedFounder(own: OwnMembership, members: readonly Member[]): boolean {
+function mayHaveLostDataDirectory(own: OwnMembership, members: readonly Member[]): boolean {
   const { self, configuration } = own;
   const voters = new Set<string>([...configuration.voters, ...configuration.votersOutgoing]);
   const isSoleVoter = voters.size === 1 && voters.has(self.id);
@@ -393,7 +406,7 @@ export interface OwnMembership {
    * Whether the node has lost its snapshot or log entries to corruption. It may then have lost all
    * evidence of which store it belongs to.
    */
-  readonly isDamaged: boolean;
+  readonly hasCorruption: boolean;
 }
 
 /** A member list from a linearizable read, which proves that the list's store has a quorum. */
@@ -405,16 +418,20 @@ export interface MemberList extends Pick<OwnMembership, "clusterId" | "storeId" 
   readonly committed: boolean;
 }
 
-function judgeMemberList({ kind, own, list }: FactsOf<"member_list" | "first_list">): Verdict {
+function checkStillMember(
+  { kind, own, list }: ObservationOf<"member_list" | "member_list_at_start">,
+): Verdict {
   const relation = relationOf(list, own);
   if (relation === "other") {
-    return isEmptiedMember(own, list) ? exit({ kind: "other_directory" }) : proceed("other_store");
+    return runsSecondStoreAfterDataLoss(own, list)
+      ? exit({ kind: "other_directory" })
+      : proceed("other_store");
   }
   if (!list.committed) return proceed("no_proof");
   if (compareStores({ members: [own.self] }, list) === "same") return proceed("member");
   // A node whose log is intact and records no incarnation has no data to lose. It can also get no
   // better proof that the list is from its own store.
-  const hasData = own.isDamaged ||
+  const hasData = own.hasCorruption ||
     own.configuration.members.some(({ incarnation }) => incarnation !== undefined);
   if (relation === "unknown" && hasData) return proceed("no_proof");
   const listed = memberIn(list, own.self.id);
@@ -423,7 +440,7 @@ function judgeMemberList({ kind, own, list }: FactsOf<"member_list" | "first_lis
   }
   if (!isOtherDirectory(listed.incarnation, own.self.incarnation)) return proceed("member");
   // A starting node repeats this check once it is running.
-  return kind === "first_list" ? proceed("no_proof") : exit({ kind: "other_directory" });
+  return kind === "member_list_at_start" ? proceed("no_proof") : exit({ kind: "other_directory" });
 }
 
 function relationOf(list: MemberList, own: OwnMembership): Relation {
@@ -436,7 +453,7 @@ function relationOf(list: MemberList, own: OwnMembership): Relation {
  * the node's store has never seen. This replaces `provesLoss` when that other member has healed: it
  * then has a new id, so there is no handshake with it.
  */
-function isEmptiedMember(own: OwnMembership, list: MemberList): boolean {
+function runsSecondStoreAfterDataLoss(own: OwnMembership, list: MemberList): boolean {
   if (areTwoClusters(own, list) || isRestored(own.index)) return false;
   const isMetByList = (name: string) =>
     list.members.some(({ id, incarnation }) => hasName(id, name) && incarnation !== undefined);
@@ -465,24 +482,24 @@ export interface ListedNode extends Roster {
   readonly listed: Pick<Roster, "clusterId" | "members">;
 }
 
-function judgeListedCluster({ own, surveys }: FactsOf<"listed_cluster">): Verdict {
+function checkClusterSetting({ own, surveys }: ObservationOf<"listed_cluster">): Verdict {
   const { nodeId, members, listed } = own;
   const isAlone = members.length === 1 && members[0]?.id === nodeId;
   const listsOtherCluster = listed.members.length > 1 && areTwoClusters(listed, own);
   if (!isAlone || !listsOtherCluster || isRestored(own.snapshotIndex)) return proceed("no_proof");
   // Empty members do not stop this node, since only its responses keep them from bootstrapping a
   // store.
-  const founded = surveys.find(({ answer }) =>
+  const bootstrapped = surveys.find(({ answer }) =>
     answer !== null && answer !== "empty" && answer.index > 0 && !areTwoClusters(listed, answer) &&
     answer.members.some(({ id }) => hasName(id, nodeId))
   );
-  if (founded === undefined) return proceed("doubt");
-  return exit({ kind: "listed_cluster_exists", own, member: founded.member });
+  if (bootstrapped === undefined) return proceed("needs_confirmation");
+  return exit({ kind: "listed_cluster_exists", own, member: bootstrapped.member });
 }
 
 // A node whose replica or disk has failed must not acknowledge anything more.
 
-function judgeFailure({ error }: FactsOf<"failure">): Stop {
+function decideOnFailure({ error }: ObservationOf<"failure">): Stop {
   // The leader knows that the node has acknowledged more than its log has.
   if (error instanceof LogSetBackError) {
     return { action: "fence", reason: { kind: "set_back", error } };

@@ -32,7 +32,7 @@ type Completion =
   /** Waits for another node to be elected leader. */
   | { readonly kind: "leader" };
 
-interface Started extends WaitingRequest<AdminRequest> {
+interface StartedRequest extends WaitingRequest<AdminRequest> {
   completion: Completion;
 }
 
@@ -50,7 +50,7 @@ export class AdminRequests {
   readonly #output: ReplicaOutput<unknown>;
   readonly #queue: ForwardingQueue<AdminRequest>;
   readonly #ids: ProposalIds;
-  #started: Started[] = [];
+  #started: StartedRequest[] = [];
   #appliedTerm = 0;
 
   constructor(options: ForwardingOptions<unknown>) {
@@ -135,8 +135,8 @@ export class AdminRequests {
    * Handles an installed snapshot that covers the entries up to `last`. A change that began among
    * those entries may or may not be in the snapshot.
    */
-  onSkipped(last: LogPosition): void {
-    this.#queue.onSkipped(last.term);
+  onSnapshotInstalled(last: LogPosition): void {
+    this.#queue.onSnapshotInstalled(last.term);
     this.#onCommitted(last);
     const skipped = this.#takeUncommitted(({ index }) => index <= last.index);
     for (const { origin } of skipped) this.#queue.fail(origin, "unknown");
@@ -187,8 +187,8 @@ export class AdminRequests {
    * Removes and returns the started changes whose first entry is not applied yet, and whose
    * position satisfies `matches`.
    */
-  #takeUncommitted(matches: (position: LogPosition) => boolean): readonly Started[] {
-    const isMeant = ({ completion }: Started) =>
+  #takeUncommitted(matches: (position: LogPosition) => boolean): readonly StartedRequest[] {
+    const isMeant = ({ completion }: StartedRequest) =>
       completion.kind === "entry" && matches(completion.position);
     const taken = this.#started.filter(isMeant);
     this.#started = this.#started.filter((started) => !isMeant(started));
@@ -228,7 +228,7 @@ function startRequest(
   node: RaftNode<unknown>,
   request: AdminRequest,
   id: ProposalId | undefined,
-): Pick<Started, "completion"> | { readonly result: AdminResult } {
+): Pick<StartedRequest, "completion"> | { readonly result: AdminResult } {
   switch (request.kind) {
     case "change_membership": {
       const result = node.changeMembership(request.change, request.expectedIndex, id);
@@ -250,7 +250,7 @@ function startRequest(
 function startTransfer(
   node: RaftNode<unknown>,
   target: NodeId | null,
-): Pick<Started, "completion"> | { readonly result: AdminResult } {
+): Pick<StartedRequest, "completion"> | { readonly result: AdminResult } {
   const { configuration, term } = node;
   if (target === node.id) {
     return { result: { kind: "leadership_transferred", leaderId: target, term } };

@@ -17,13 +17,13 @@ import type { ReadIndexRequests } from "./read_index_requests.ts";
 const WAITING_MAX = 100_000;
 
 /** A request that waits until the node has caught up. */
-interface Waiting {
+interface WaitingForCatchUp {
   readonly deadlineMs: number;
   /**
    * When the request fails if catching up depends on other nodes. This is earlier than
    * `deadlineMs`, so that the client has time to try another node.
    */
-  readonly patienceEndMs: number;
+  readonly peerWaitEndMs: number;
 }
 
 export interface CatchUpOptions {
@@ -46,8 +46,8 @@ type Node = Pick<RaftNode<unknown>, "id" | "commitIndex" | "configuration">;
 export class CatchUp {
   readonly #node: Node;
   readonly #options: CatchUpOptions;
-  readonly #waiting = new Map<RequestId, Waiting>();
-  #hasAsked = false;
+  readonly #waiting = new Map<RequestId, WaitingForCatchUp>();
+  #hasRequestedReadIndex = false;
   #hasState = false;
 
   constructor(node: Node, options: CatchUpOptions) {
@@ -73,18 +73,18 @@ export class CatchUp {
     const { output, timing } = this.#options;
     if (this.#hasState) return output.reply({ kind: "has_state", requestId });
     if (this.#waiting.size >= WAITING_MAX) return output.fail(requestId, "overloaded");
-    const patienceMs = Math.min((deadlineMs - nowMs) / 2, 2 * timing.electionTimeoutMsMax);
-    this.#waiting.set(requestId, { deadlineMs, patienceEndMs: nowMs + patienceMs });
+    const peerWaitMs = Math.min((deadlineMs - nowMs) / 2, 2 * timing.electionTimeoutMsMax);
+    this.#waiting.set(requestId, { deadlineMs, peerWaitEndMs: nowMs + peerWaitMs });
   }
 
   /** Requests a read index, unless replaying the node's own log is enough to catch up. */
   flush(): void {
-    if (this.#hasState || this.#hasAsked || this.#isReplaying) return;
+    if (this.#hasState || this.#hasRequestedReadIndex || this.#isReplaying) return;
     const { lastApplied, reads } = this.#options;
     // If the host does not record the last applied entry, catching up matters only once a request
     // waits.
     if (lastApplied === undefined && this.#waiting.size === 0) return;
-    this.#hasAsked = true;
+    this.#hasRequestedReadIndex = true;
     reads.addOwn(() => this.#finish());
   }
 
@@ -95,13 +95,13 @@ export class CatchUp {
 
   /**
    * Fails the requests that have timed out. If the node can catch up without other nodes, a request
-   * waits until its deadline, and otherwise only until `patienceEndMs`.
+   * waits until its deadline, and otherwise only until `peerWaitEndMs`.
    */
   expire(nowMs: number): void {
     if (this.#waiting.size === 0) return;
     const needsOthers = !this.#isReplaying && !this.#isOnlyVoter;
-    for (const [requestId, { deadlineMs, patienceEndMs }] of this.#waiting) {
-      if (nowMs >= (needsOthers ? patienceEndMs : deadlineMs)) this.#fail(requestId, "no_leader");
+    for (const [requestId, { deadlineMs, peerWaitEndMs }] of this.#waiting) {
+      if (nowMs >= (needsOthers ? peerWaitEndMs : deadlineMs)) this.#fail(requestId, "no_leader");
     }
   }
 

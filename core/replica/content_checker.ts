@@ -27,7 +27,7 @@ import type { LogIndex, NodeId } from "../raft/ids.ts";
 import type { RaftNode } from "../raft/node.ts";
 import { voteResult } from "../raft/quorum.ts";
 import { appliedVersionOf, VERSIONS } from "../versions.ts";
-import type { Comparison } from "./corruption_checker.ts";
+import type { ComparisonContext } from "./corruption_checker.ts";
 import type { ContentAgreement, ContentStatus, RequestId } from "./messages.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
@@ -42,7 +42,7 @@ const PAUSE_MS_MIN = 5_000;
  * The pause between rounds is this multiple of the slowest member's hashing time. That member thus
  * spends 0.5 % of a core on hashing.
  */
-const PAUSE_PER_WORK = 200;
+const PAUSE_PER_HASHING_TIME = 200;
 
 /**
  * The longest pause between rounds. It is capped because a machine that was suspended while hashing
@@ -51,11 +51,11 @@ const PAUSE_PER_WORK = 200;
 const PAUSE_MS_MAX = 3_600_000;
 
 /**
- * After the latest hash, a round waits for missing ones for `GRACE_MS_MIN` plus `GRACE_PER_WORK`
+ * After the latest hash, a round waits for missing ones for `GRACE_MS_MIN` plus `GRACE_PER_HASHING_TIME`
  * times the longest hashing time.
  */
 const GRACE_MS_MIN = 1_000;
-const GRACE_PER_WORK = 5;
+const GRACE_PER_HASHING_TIME = 5;
 
 /** The time after which a follower repeats its request for a round. */
 const REPEAT_MS = 500;
@@ -80,7 +80,7 @@ interface Round {
  * A client's request for a comparison. `after` is the round that was current when it arrived; any
  * later round fulfils it.
  */
-interface Request {
+interface ClientRequest {
   readonly after: Round | null;
   readonly deadlineMs: number;
 }
@@ -105,7 +105,7 @@ export class ContentChecker implements ContentStatus {
   readonly #options: ContentCheckerOptions;
   readonly #node: ContentCheckerOptions["node"];
   readonly #output: ReplicaOutput<unknown>;
-  readonly #requests = new Map<RequestId, Request>();
+  readonly #requests = new Map<RequestId, ClientRequest>();
   #round: Round | null = null;
   #agreement: ContentAgreement | null = null;
   /** The last round in which hashes differed. It is cleared when the members involved agree again. */
@@ -117,7 +117,7 @@ export class ContentChecker implements ContentStatus {
    * not shift the schedule.
    */
   #dueMs: number;
-  #isWanted = false;
+  #isRoundRequested = false;
   #askedMs = -Infinity;
 
   constructor(options: ContentCheckerOptions) {
@@ -141,7 +141,7 @@ export class ContentChecker implements ContentStatus {
 
   get difference(): ContentStatus["difference"] {
     if (this.#disputed === null) return null;
-    const sides = this.#sidesOf(this.#disputed);
+    const sides = this.#groupsByHash(this.#disputed);
     if (sides.length < 2) return null;
     return { sides, hasMajority: this.#isMajority(sides[0]!) };
   }
@@ -165,28 +165,28 @@ export class ContentChecker implements ContentStatus {
   }
 
   /** Sends the hash that the host has computed. */
-  onHashed({ round, hash, workMs }: ContentHash, moment: Comparison): void {
-    this.#broadcast({ type: "comparison_hash", round, hash, workMs }, moment);
+  onHashed({ round, hash, workMs }: ContentHash, context: ComparisonContext): void {
+    this.#broadcast({ type: "comparison_hash", round, hash, workMs }, context);
   }
 
   /** Handles the message of a member, which may be this one. */
   onMessage(
     from: NodeId,
     message: ComparisonMessage,
-    { nowMs, appliedIndex }: Omit<Comparison, "isUp">,
+    { nowMs, appliedIndex }: Omit<ComparisonContext, "isUp">,
   ): void {
     if (message.type === "comparison_request") {
-      this.#isWanted = true;
+      this.#isRoundRequested = true;
       return;
     }
     // A follower's hash may arrive before the leader's `comparison_start`.
     const order = this.#round === null ? 1 : compareRounds(message.round, this.#round.id);
-    if (order > 0) this.#enter(message.round, nowMs);
+    if (order > 0) this.#enterRound(message.round, nowMs);
     this.onApplied(appliedIndex);
     if (message.type === "comparison_start") return;
     // Even a hash that arrives too late for its round lengthens the pause, so that the member's
     // next hash is in time.
-    const pauseMs = Math.min(PAUSE_PER_WORK * message.workMs, PAUSE_MS_MAX);
+    const pauseMs = Math.min(PAUSE_PER_HASHING_TIME * message.workMs, PAUSE_MS_MAX);
     this.#dueMs = Math.max(this.#dueMs, nowMs + pauseMs);
     const round = this.#round!;
     if (order < 0 || message.round.index !== round.id.index) return;
@@ -202,11 +202,11 @@ export class ContentChecker implements ContentStatus {
    * @returns Whether to call it again soon. The others must receive this replica's hash before it stops.
    * @throws {ContentsOutvotedError} if a majority of the voters have other contents
    */
-  flush(moment: Comparison): boolean {
+  flush(context: ComparisonContext): boolean {
     if (this.#outvoted !== null) throw this.#outvoted;
-    if (this.#hasNewHash) this.#judge(this.#round!);
-    if (this.#requests.size > 0) this.#serveRequests(moment);
-    if (this.#node.role === "leader") this.#maybeBegin(moment);
+    if (this.#hasNewHash) this.#evaluate(this.#round!);
+    if (this.#requests.size > 0) this.#serveRequests(context);
+    if (this.#node.role === "leader") this.#maybeBegin(context);
     return this.#outvoted !== null;
   }
 
@@ -221,31 +221,31 @@ export class ContentChecker implements ContentStatus {
     return hashContents !== undefined && appliedVersionOf(machine) >= VERSIONS.contentHashes.state;
   }
 
-  #maybeBegin(moment: Comparison): void {
-    const isDue = moment.nowMs >= this.#dueMs && this.isCompared;
-    if (!isDue && !(this.#isWanted && this.#canHash)) return;
+  #maybeBegin(context: ComparisonContext): void {
+    const isDue = context.nowMs >= this.#dueMs && this.isCompared;
+    if (!isDue && !(this.#isRoundRequested && this.#canHash)) return;
     const { term, lastIndex: index } = this.#node;
     const last = this.#round?.id.term === term ? this.#round : null;
-    if (last !== null && !this.#hasEnded(last, moment)) return;
-    this.#isWanted = false;
-    this.#dueMs = moment.nowMs + PAUSE_MS_MIN;
+    if (last !== null && !this.#hasEnded(last, context)) return;
+    this.#isRoundRequested = false;
+    this.#dueMs = context.nowMs + PAUSE_MS_MIN;
     const round = { term, number: (last?.id.number ?? 0) + 1, index };
-    this.#broadcast({ type: "comparison_start", round }, moment);
+    this.#broadcast({ type: "comparison_start", round }, context);
   }
 
-  #enter(id: ComparisonRound, nowMs: number): void {
-    if (this.#hasNewHash) this.#judge(this.#round!);
+  #enterRound(id: ComparisonRound, nowMs: number): void {
+    if (this.#hasNewHash) this.#evaluate(this.#round!);
     const hashes = new Map<NodeId, string>();
     this.#round = { id, beganMs: nowMs, hashes, revision: null, heardMs: Infinity, workMs: 0 };
     this.#dueMs = nowMs + PAUSE_MS_MIN;
     this.#askedMs = -Infinity;
   }
 
-  #judge(round: Round): void {
+  #evaluate(round: Round): void {
     this.#hasNewHash = false;
     const { id, configuration } = this.#node;
     const { hashes, revision, beganMs, id: { index } } = round;
-    const [largest = [], ...others] = this.#sidesOf(round);
+    const [largest = [], ...others] = this.#groupsByHash(round);
     const hasHeardParties = this.difference?.sides.flat().every((party) => hashes.has(party)) ??
       true;
     if (others.length > 0) {
@@ -263,29 +263,29 @@ export class ContentChecker implements ContentStatus {
     }
   }
 
-  #serveRequests(moment: Comparison): void {
+  #serveRequests(context: ComparisonContext): void {
     const round = this.#round;
     const { term, leaderId } = this.#node;
     for (const [requestId, { after, deadlineMs }] of this.#requests) {
       const isFresh = round !== null && round !== after;
-      if (isFresh && this.#hasEnded(round, moment)) {
+      if (isFresh && this.#hasEnded(round, context)) {
         this.#requests.delete(requestId);
-        const sides = this.#sidesOf(round);
+        const sides = this.#groupsByHash(round);
         this.#output.reply({ kind: "contents_compared", requestId, index: round.id.index, sides });
-      } else if (deadlineMs <= moment.nowMs) {
+      } else if (deadlineMs <= context.nowMs) {
         this.#requests.delete(requestId);
         this.#output.fail(requestId, leaderId === null ? "no_leader" : "timeout");
       } else if (!isFresh || round.id.term < term) {
-        this.#askLeader(moment);
+        this.#askLeader(context);
       }
     }
   }
 
-  #askLeader({ nowMs }: Comparison): void {
+  #askLeader({ nowMs }: ComparisonContext): void {
     const { id, leaderId } = this.#node;
     if (leaderId === null || !this.#canHash || nowMs < this.#askedMs + REPEAT_MS) return;
     this.#askedMs = nowMs;
-    if (leaderId === id) this.#isWanted = true;
+    if (leaderId === id) this.#isRoundRequested = true;
     else this.#output.send(leaderId, { type: "comparison_request" });
   }
 
@@ -293,8 +293,8 @@ export class ContentChecker implements ContentStatus {
    * Whether a round is over: all connected members have sent a hash, or the grace period has
    * passed. A hash that arrives later is still evaluated.
    */
-  #hasEnded({ hashes, heardMs, workMs }: Round, { nowMs, isUp }: Comparison): boolean {
-    const graceMs = Math.min(GRACE_MS_MIN + GRACE_PER_WORK * workMs, PAUSE_MS_MAX);
+  #hasEnded({ hashes, heardMs, workMs }: Round, { nowMs, isUp }: ComparisonContext): boolean {
+    const graceMs = Math.min(GRACE_MS_MIN + GRACE_PER_HASHING_TIME * workMs, PAUSE_MS_MAX);
     const isAwaited = (id: NodeId) => !hashes.has(id) && (id === this.#node.id || isUp(id));
     return nowMs >= heardMs + graceMs ||
       !this.#node.configuration.members.some(({ id }) => isAwaited(id));
@@ -304,7 +304,7 @@ export class ContentChecker implements ContentStatus {
    * Groups the current members that have sent a hash by that hash. A group that is a majority comes
    * first.
    */
-  #sidesOf({ hashes }: Round): NodeId[][] {
+  #groupsByHash({ hashes }: Round): NodeId[][] {
     const heard = this.#node.configuration.members.map(({ id }) => id).filter((id) =>
       hashes.has(id)
     );
@@ -316,11 +316,11 @@ export class ContentChecker implements ContentStatus {
     return voteResult(this.#node.configuration, new Map(side.map((id) => [id, true]))) === "won";
   }
 
-  #broadcast(message: ComparisonMessage, moment: Comparison): void {
+  #broadcast(message: ComparisonMessage, context: ComparisonContext): void {
     for (const { id } of this.#node.configuration.members) {
-      if (moment.isUp(id)) this.#output.send(id, message);
+      if (context.isUp(id)) this.#output.send(id, message);
     }
-    this.onMessage(this.#node.id, message, moment);
+    this.onMessage(this.#node.id, message, context);
   }
 }
 

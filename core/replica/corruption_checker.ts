@@ -44,7 +44,7 @@ export interface ComparingNode {
 }
 
 /** The current time, applied index and connections, which both checkers need to compare hashes. */
-export interface Comparison {
+export interface ComparisonContext {
   readonly nowMs: number;
   /** The last applied entry, or null while a received snapshot replaces the state. */
   readonly appliedIndex: LogIndex | null;
@@ -109,18 +109,18 @@ export class CorruptionChecker {
    *   before it stops.
    * @throws {StateDivergedError} if this replica's state is not that of the majority
    */
-  flush(node: ComparingNode, moment: Comparison): boolean {
-    if (node.role === "leader") this.#maybeAnnounce(node, moment);
+  flush(node: ComparingNode, context: ComparisonContext): boolean {
+    if (node.role === "leader") this.#maybeAnnounce(node, context);
     let hasMore = false;
     if (this.#mismatches.size > 0) this.#confirmEarlier(node);
     for (const [index, mismatch] of this.#mismatches) {
       hasMore ||= mismatch.sinceMs === null;
-      this.#decide(index, { mismatch, node, moment });
+      this.#decide(index, { mismatch, node, context });
     }
     return hasMore;
   }
 
-  #maybeAnnounce(node: ComparingNode, { nowMs, appliedIndex, isUp }: Comparison): void {
+  #maybeAnnounce(node: ComparingNode, { nowMs, appliedIndex, isUp }: ComparisonContext): void {
     if (appliedIndex === null || appliedIndex === 0) return;
     const intervalHeartbeats = appliedIndex > this.#announcedIndex ? 1 : REPEAT_HEARTBEATS;
     if (nowMs - this.#announcedMs < intervalHeartbeats * this.#heartbeatMs) return;
@@ -142,7 +142,7 @@ export class CorruptionChecker {
     // Lower than any index, also that of the initial state.
     let through = -1;
     for (const [index, checkpoint] of this.#checkpoints) {
-      if (index <= through || voteAt(node, checkpoint) !== "won") continue;
+      if (index <= through || hashVoteAt(node, checkpoint) !== "won") continue;
       checkpoint.isConfirmed = true;
       through = index;
     }
@@ -155,15 +155,15 @@ export class CorruptionChecker {
 
   #decide(
     index: LogIndex,
-    { mismatch, node, moment }: {
+    { mismatch, node, context }: {
       readonly mismatch: Mismatch;
       readonly node: ComparingNode;
-      readonly moment: Comparison;
+      readonly context: ComparisonContext;
     },
   ): void {
     const { own, checkpoint } = mismatch;
-    const { nowMs, isUp } = moment;
-    const vote = voteAt(node, checkpoint);
+    const { nowMs, isUp } = context;
+    const vote = hashVoteAt(node, checkpoint);
     if (vote === "won") {
       checkpoint.isConfirmed = true;
       this.#mismatches.delete(index);
@@ -201,9 +201,12 @@ export class CorruptionChecker {
 
   #send(
     { id, configuration }: ComparingNode,
-    { index, hash, asks, isUp }: Pick<StateHash, "index" | "asks"> & Pick<Comparison, "isUp"> & {
-      readonly hash: string | null;
-    },
+    { index, hash, asks, isUp }:
+      & Pick<StateHash, "index" | "asks">
+      & Pick<ComparisonContext, "isUp">
+      & {
+        readonly hash: string | null;
+      },
   ): void {
     if (hash === null) return;
     const message: StateHash = { type: "state_hash", index, hash, asks };
@@ -235,7 +238,7 @@ export class CorruptionChecker {
  * Returns whether a majority shares this replica's hash at a checkpoint. Each member's hash counts
  * as a vote for or against it.
  */
-function voteAt(node: ComparingNode, { own, heard }: Checkpoint): VoteResult {
+function hashVoteAt(node: ComparingNode, { own, heard }: Checkpoint): VoteResult {
   if (own === null) return "open";
   const votes = new Map(heard.entries().map(([peer, hash]) => [peer, hash === own]));
   return voteResult(node.configuration, votes.set(node.id, true));

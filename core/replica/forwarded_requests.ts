@@ -20,7 +20,7 @@ export interface ForwardedRequest<Body> {
    * Null while the leader's response is still expected. Otherwise, the reason with which the
    * request fails if the log cannot reveal its outcome either.
    */
-  doubt: "unknown" | "lost" | null;
+  fallbackFailure: "unknown" | "lost" | null;
 }
 
 /** The requests that this node has forwarded to a leader, and whose outcome is still open. */
@@ -39,7 +39,7 @@ export class ForwardedRequests<Body> {
    * Requests up to this id may have been applied unnoticed, in a snapshot or in an entry without a
    * proposal id.
    */
-  #hiddenRequestId = 0;
+  #lastUnverifiableRequestId = 0;
   #appliedTerm = 0;
 
   constructor(sizeOf: (body: Body) => number) {
@@ -65,8 +65,8 @@ export class ForwardedRequests<Body> {
   }
 
   /** Whether the request may have been applied without this node noticing. */
-  mayBeHidden({ requestId }: ForwardedRequest<Body>): boolean {
-    return requestId <= this.#hiddenRequestId;
+  mayBeAppliedUnnoticed({ requestId }: ForwardedRequest<Body>): boolean {
+    return requestId <= this.#lastUnverifiableRequestId;
   }
 
   /** Registers a request that is about to be forwarded, and assigns its request id. */
@@ -84,7 +84,7 @@ export class ForwardedRequests<Body> {
     );
     const requestId = ++this.#lastRequestId;
     if (term > this.#latest.term) this.#latest = { term, firstRequestId: requestId };
-    const request = { origin, body, requestId, to, term, atMs, doubt: null };
+    const request = { origin, body, requestId, to, term, atMs, fallbackFailure: null };
     this.#requests.set(requestId, request);
     this.#bytes.set(to, this.bytesAt(to) + this.#sizeOf(body));
     return request;
@@ -124,8 +124,8 @@ export class ForwardedRequests<Body> {
    * Notes that entries up to `term` were applied without this node seeing their proposal ids,
    * because they had none or came in a snapshot.
    */
-  onUnidentified(term: Term): void {
-    if (term >= this.#latest.term) this.#hiddenRequestId = this.#lastRequestId;
+  onAppliedWithoutIds(term: Term): void {
+    if (term >= this.#latest.term) this.#lastUnverifiableRequestId = this.#lastRequestId;
   }
 
   /**
@@ -134,6 +134,6 @@ export class ForwardedRequests<Body> {
    */
   onTermApplied(term: Term): readonly ForwardedRequest<Body>[] {
     this.#appliedTerm = term;
-    return this.filter((request) => request.term < term && !this.mayBeHidden(request));
+    return this.filter((request) => request.term < term && !this.mayBeAppliedUnnoticed(request));
   }
 }

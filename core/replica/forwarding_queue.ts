@@ -100,7 +100,7 @@ export class ForwardingQueue<Body> {
   #isUnsorted = false;
   readonly #forwarded: ForwardedRequests<Body>;
   /** Whether a link broke while forwarded requests were open, so that they must be sent again. */
-  #isCut = false;
+  #needsResend = false;
   #bytes = 0;
   /**
    * Whether there is a leader, and the waiting requests are held up only by its earlier work. A
@@ -108,7 +108,7 @@ export class ForwardingQueue<Body> {
    */
   #isLeaderBusy = false;
   /** Whether `#waiting` may contain a request from a peer or from this node's state machine. */
-  #hasForeign = false;
+  #mayHaveNonClientRequests = false;
   #isHolding = false;
   #isStopping = false;
 
@@ -138,7 +138,7 @@ export class ForwardingQueue<Body> {
     // the memory that they free.
     if (isFull && origin.kind !== "own") return this.fail(origin, "overloaded");
     this.#bytes += sizeBytes;
-    this.#hasForeign ||= origin.kind !== "client";
+    this.#mayHaveNonClientRequests ||= origin.kind !== "client";
     this.#waiting.push({ origin, body });
   }
 
@@ -176,18 +176,20 @@ export class ForwardingQueue<Body> {
     const mustWait = isUndecided || this.#forwarded.isUndecidedBefore(term);
     this.#isLeaderBusy = role === "leader" && !node.isHandingOver && !mustWait;
     this.#isHolding = false;
-    if (this.#isUnsorted) this.#waiting.sort((a, b) => rankOf(a) - rankOf(b));
+    if (this.#isUnsorted) this.#waiting.sort((a, b) => sortKeyOf(a) - sortKeyOf(b));
     this.#isUnsorted = false;
     if (role === "leader") {
       if (this.#isLeaderBusy && this.#waiting.length > 0) this.#start(node, start);
       return;
     }
     // A request is forwarded once. The peer that sent it looks for the leader itself.
-    if (this.#hasForeign) this.#failWaiting("not_leader", ({ kind }) => kind !== "client");
-    this.#hasForeign = false;
+    if (this.#mayHaveNonClientRequests) {
+      this.#failWaiting("not_leader", ({ kind }) => kind !== "client");
+    }
+    this.#mayHaveNonClientRequests = false;
     if (mustWait || leaderId === null || !isUp(leaderId)) return;
-    if (this.#isCut) this.#resend(term);
-    if (this.#waiting.length === 0 || this.#backoff.covers(leaderId, nowMs)) return;
+    if (this.#needsResend) this.#resend(term);
+    if (this.#waiting.length === 0 || this.#backoff.isDelayed(leaderId, nowMs)) return;
     this.#forward({ to: leaderId, term, atMs: nowMs });
   }
 
@@ -227,7 +229,7 @@ export class ForwardingQueue<Body> {
     if (end.kind !== "failed") return this.#take(request);
     const { reason } = end;
     if (reason === "unknown" || reason === "lost") {
-      request.doubt = reason;
+      request.fallbackFailure = reason;
       if (this.#isOutcomeLost(request)) this.#giveUp(request);
       return null;
     }
@@ -235,7 +237,7 @@ export class ForwardingQueue<Body> {
     // first copy, so that refusal proves nothing. The exceptions are these two reasons, which only
     // the leader of the term gives.
     const isOfLeader = reason === "quota_exceeded" || reason === "storage_full";
-    if (request.doubt !== null && !isOfLeader) return null;
+    if (request.fallbackFailure !== null && !isOfLeader) return null;
     this.#take(request);
     if (reason === "not_leader" || reason === "stopping") {
       this.#backoff.note(request.to, nowMs + backoffMs);
@@ -249,7 +251,7 @@ export class ForwardingQueue<Body> {
    * that the entry carries, or null.
    */
   onApplied({ term, proposal }: Entry): ForwardedRequest<Body> | null {
-    if (proposal === undefined) this.#forwarded.onUnidentified(term);
+    if (proposal === undefined) this.#forwarded.onAppliedWithoutIds(term);
     if (proposal?.sender !== this.#options.sender) return null;
     const request = this.#forwarded.requestOf(proposal.requestId, term);
     return request === undefined ? null : this.#take(request);
@@ -258,8 +260,8 @@ export class ForwardingQueue<Body> {
   /**
    * Handles an installed snapshot whose last entry is of `term`. It may contain forwarded requests.
    */
-  onSkipped(term: Term): void {
-    this.#forwarded.onUnidentified(term);
+  onSnapshotInstalled(term: Term): void {
+    this.#forwarded.onAppliedWithoutIds(term);
   }
 
   /**
@@ -281,8 +283,8 @@ export class ForwardingQueue<Body> {
    */
   onPeerDown(peer: NodeId): void {
     for (const request of this.#forwarded.filter(({ to }) => to === peer)) {
-      request.doubt ??= "unknown";
-      this.#isCut = true;
+      request.fallbackFailure ??= "unknown";
+      this.#needsResend = true;
     }
     this.#giveUpLostOutcomes();
   }
@@ -294,7 +296,7 @@ export class ForwardingQueue<Body> {
    */
   abandonFormerLeaders(leaderId: NodeId, sinceMs: number): void {
     const silent = this.#forwarded.filter(({ to, atMs }) => to !== leaderId && atMs < sinceMs);
-    for (const request of silent) request.doubt ??= "unknown";
+    for (const request of silent) request.fallbackFailure ??= "unknown";
   }
 
   /**
@@ -371,7 +373,7 @@ export class ForwardingQueue<Body> {
    * duplicates.
    */
   #resend(term: Term): void {
-    this.#isCut = false;
+    this.#needsResend = false;
     const cut = this.#forwarded.filter((request) => request.term === term);
     for (const request of cut) this.#send(request);
   }
@@ -387,7 +389,8 @@ export class ForwardingQueue<Body> {
    * from the log.
    */
   #isOutcomeLost(request: ForwardedRequest<Body>): boolean {
-    return request.doubt !== null && (this.#isStopping || this.#forwarded.mayBeHidden(request));
+    return request.fallbackFailure !== null &&
+      (this.#isStopping || this.#forwarded.mayBeAppliedUnnoticed(request));
   }
 
   #giveUpLostOutcomes(): void {
@@ -396,7 +399,7 @@ export class ForwardingQueue<Body> {
   }
 
   #giveUp(request: ForwardedRequest<Body>): void {
-    this.fail(this.#take(request).origin, request.doubt!);
+    this.fail(this.#take(request).origin, request.fallbackFailure!);
   }
 
   #hold(request: WaitingRequest<Body>): void {
@@ -438,6 +441,6 @@ export class ForwardingQueue<Body> {
  * Returns the sort key of a request. The requests of this node's clients come first, in order of
  * arrival.
  */
-function rankOf({ origin }: WaitingRequest<unknown>): number {
+function sortKeyOf({ origin }: WaitingRequest<unknown>): number {
   return origin.kind === "client" ? origin.requestId : Number.MAX_SAFE_INTEGER;
 }

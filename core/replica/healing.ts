@@ -15,7 +15,7 @@ export function healingChange(
   configuration: Configuration,
   successor: Member,
 ): MembershipChange {
-  const move = missedMoves(configuration, successor);
+  const move = unannouncedUrlChanges(configuration, successor);
   const members = configuration.members.map((member) =>
     move.find(({ id }) => id === member.id) ?? member
   );
@@ -48,7 +48,10 @@ export function replacementChange(
  * member's URL, and lost its directory before the log recorded that. The other member may still
  * have its data and must not be replaced, so the two exchange URLs.
  */
-function missedMoves({ members, candidates }: Configuration, successor: Member): readonly Member[] {
+function unannouncedUrlChanges(
+  { members, candidates }: Configuration,
+  successor: Member,
+): readonly Member[] {
   const settled = members.filter(({ id }) => !candidates.some((each) => each.id === id));
   const isNamesake = ({ id }: Member) => hasName(id, nameOf(successor.id));
   const namesake = settled.find(isNamesake);

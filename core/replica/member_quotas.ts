@@ -8,7 +8,7 @@ import type { MemberReports } from "./member_reports.ts";
 import type { ReportedQuota } from "./state_machine.ts";
 
 /** The progress of a leader's state machine. */
-interface Applied {
+interface ApplyProgress {
   /**
    * Whether the state machine has applied all entries of earlier terms. Until then the leader does
    * not know the size of the state.
@@ -34,7 +34,10 @@ export class MemberQuotas {
    *   has not reported, the leader takes the quota from its state, and could otherwise overwrite a
    *   newer quota that is still in the log.
    */
-  list(configuration: Configuration, { isCurrent }: Applied): readonly ReportedQuota[] | undefined {
+  list(
+    configuration: Configuration,
+    { isCurrent }: ApplyProgress,
+  ): readonly ReportedQuota[] | undefined {
     if (!isCurrent) return undefined;
     return configuration.members.map(({ id }) => {
       if (this.#lacksMemory(id, configuration)) return { id, bytes: 0 };
@@ -46,9 +49,9 @@ export class MemberQuotas {
    * Whether a learner's quota allows its promotion: it has reported a large enough quota, or it is
    * not asked for reports, as with a release that has no quotas.
    */
-  hasMemory(learner: NodeId, configuration: Configuration, { isCurrent }: Applied): boolean {
+  hasMemory(learner: NodeId, configuration: Configuration, { isCurrent }: ApplyProgress): boolean {
     if (this.#machine.isFullAt === undefined) return true;
-    if (!this.#reports.latest.has(learner)) return !this.#reports.isAsked(learner);
+    if (!this.#reports.latest.has(learner)) return !this.#reports.isPolled(learner);
     return isCurrent && !this.#lacksMemory(learner, configuration);
   }
 

@@ -72,7 +72,7 @@ export class MemberReports {
   /**
    * Whether this node requests reports from `peer`: it is connected, and its release supports them.
    */
-  isAsked(peer: NodeId): boolean {
+  isPolled(peer: NodeId): boolean {
     return this.#peers.has(peer);
   }
 
@@ -92,16 +92,16 @@ export class MemberReports {
 
   /** Responds to a request for a report, or stores a report that a peer has sent. */
   onMessage(from: NodeId, message: ReportMessage, now: Instant): void {
-    if (message.type === "report_request") return this.#answer(from, message.requestId, now);
+    if (message.type === "report_request") return this.#respond(from, message.requestId, now);
     const known = this.#latest.get(from);
     if (message.type !== "report_response") {
-      if (known !== undefined) this.#latest.set(from, { ...known, ...fieldOf(message) });
+      if (known !== undefined) this.#latest.set(from, { ...known, ...extraReportFieldOf(message) });
       return;
     }
     const sent = this.#peers.get(from);
     if (sent?.requestId !== message.requestId) return;
     this.#peers.set(from, null);
-    this.#latest.set(from, { ...known, ...received(message, sent, now) });
+    this.#latest.set(from, { ...known, ...toReceivedReport(message, sent, now) });
   }
 
   /**
@@ -120,7 +120,7 @@ export class MemberReports {
     this.#askedMs = monotonicMs;
     const { revision } = this.#machine;
     const next = { requestId: ++this.#lastRequestId, sentMs: monotonicMs, revision };
-    const own = received(this.#own(now), next, now);
+    const own = toReceivedReport(this.#ownReport(now), next, now);
     const { machine } = this.#reporting;
     this.#latest.set(this.#id, machine ? { ...own, machineVersionMax: machine.versionMax } : own);
     for (const [peer, unanswered] of this.#peers) {
@@ -135,8 +135,8 @@ export class MemberReports {
    * Sends this node's report, plus the machine, backup and host reports if the peer's release can
    * read them.
    */
-  #answer(peer: NodeId, requestId: number, now: Instant): void {
-    this.#output.send(peer, { type: "report_response", requestId, ...this.#own(now) });
+  #respond(peer: NodeId, requestId: number, now: Instant): void {
+    this.#output.send(peer, { type: "report_response", requestId, ...this.#ownReport(now) });
     const { machine } = this.#reporting;
     if (machine?.isUnderstoodBy(peer)) {
       this.#output.send(peer, { type: "machine_report", versionMax: machine.versionMax });
@@ -156,13 +156,15 @@ export class MemberReports {
     return time === null || nextDeadlineMs <= time.timeMs + REPORT_INTERVAL_MS + this.#heartbeatMs;
   }
 
-  #own(now: Instant): MemberReport {
+  #ownReport(now: Instant): MemberReport {
     const { stateVersion, quotaBytes = 0 } = this.#reporting;
     return { stateVersion, quotaBytes, timeMs: Math.max(0, Math.floor(systemMsOf(now))) };
   }
 }
 
-function fieldOf(report: BackupReport | HostReport | MachineReport): Partial<ReceivedReport> {
+function extraReportFieldOf(
+  report: BackupReport | HostReport | MachineReport,
+): Partial<ReceivedReport> {
   switch (report.type) {
     case "backup_report":
       return { backups: report };
@@ -173,7 +175,7 @@ function fieldOf(report: BackupReport | HostReport | MachineReport): Partial<Rec
   }
 }
 
-function received(
+function toReceivedReport(
   { stateVersion, timeMs, quotaBytes }: MemberReport,
   { sentMs, revision }: SentRequest,
   now: Instant,

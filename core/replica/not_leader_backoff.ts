@@ -17,7 +17,7 @@ export class NotLeaderBackoff {
   }
 
   /** Whether requests to `peer` must still wait. */
-  covers(peer: NodeId, nowMs: number): boolean {
+  isDelayed(peer: NodeId, nowMs: number): boolean {
     return peer === this.#peer && nowMs < this.#untilMs;
   }
 }

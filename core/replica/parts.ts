@@ -50,7 +50,7 @@ export class ReplicaParts<Result> {
    * How long the node waits for a peer's response before it repeats the request or stops expecting
    * one.
    */
-  readonly patienceMs: number;
+  readonly responseTimeoutMs: number;
 
   constructor(
     options: ReplicaOptions<Result>,
@@ -63,7 +63,7 @@ export class ReplicaParts<Result> {
     const { heartbeatMs } = timing;
     this.node = node;
     this.heartbeatMs = heartbeatMs;
-    this.patienceMs = 5 * heartbeatMs;
+    this.responseTimeoutMs = 5 * heartbeatMs;
     const ids = this.ids = new ProposalIds(options);
     const run = { sender: drawId(random), termAtStart: recovered.hardState.term, output, ids };
     this.proposals = new Proposals(machine, { ...run, reporting });
@@ -71,7 +71,7 @@ export class ReplicaParts<Result> {
     this.removal = new RemovalDetector(options.id);
     this.reads = new ReadIndexRequests(random, output);
     this.catchUp = new CatchUp(node, { lastApplied, timing, reads: this.reads, output });
-    this.queries = new StatusQueries(this.patienceMs, output);
+    this.queries = new StatusQueries(this.responseTimeoutMs, output);
     this.checker = new CorruptionChecker(machine, { heartbeatMs, output });
     const { hashContents, now: { monotonicMs: nowMs } } = options;
     this.contents = new ContentChecker({ node, machine, hashContents, output, nowMs });

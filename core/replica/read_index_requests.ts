@@ -35,7 +35,7 @@ interface ReadIndexQuery {
 }
 
 /** Reads that can be served once the node has applied `index`. */
-interface Granted {
+interface GrantedReads {
   readonly index: LogIndex;
   readonly requestIds: readonly RequestId[];
   readonly round: ReadTimings;
@@ -64,7 +64,7 @@ export class ReadIndexRequests {
   /** The read index requests that await a response, oldest first. All were sent to the same node. */
   #queries: ReadIndexQuery[] = [];
   #lastSentMs = -Infinity;
-  #granted: Granted[] = [];
+  #granted: GrantedReads[] = [];
   readonly #backoff = new NotLeaderBackoff();
   #onOwnReadable = () => {};
 
@@ -122,7 +122,7 @@ export class ReadIndexRequests {
       return;
     }
     const leader = node.leaderId;
-    if (leader === null || !host.isUp(leader) || this.#backoff.covers(leader, host.nowMs)) {
+    if (leader === null || !host.isUp(leader) || this.#backoff.isDelayed(leader, host.nowMs)) {
       return;
     }
     this.#sendQuery(leader, host.nowMs);
@@ -229,7 +229,7 @@ export class ReadIndexRequests {
     for (const mode of ["linearizable", "lease"] as const) {
       this.#waiting[mode] = this.#takeWaiting(mode);
     }
-    const isAwaited = ({ requestIds }: Granted | ReadIndexQuery) =>
+    const isAwaited = ({ requestIds }: GrantedReads | ReadIndexQuery) =>
       requestIds.some((requestId) => this.#deadlines.has(requestId));
     this.#queries = this.#queries.filter(isAwaited);
     this.#granted = this.#granted.filter(isAwaited);

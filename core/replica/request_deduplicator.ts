@@ -7,7 +7,7 @@ const SENDERS_MAX = 1_000;
 /** Maximum number of request ids stored for each sender. */
 const IDS_MAX = 1_024;
 
-interface Seen {
+interface ReceivedIds {
   /** All ids up to here count as received, even if they were not. */
   floor: number;
   /** The received ids above the floor, oldest first. */
@@ -19,7 +19,7 @@ interface Seen {
  * sender, and treats any older id as a duplicate.
  */
 export class RequestDeduplicator {
-  readonly #senders = new Map<string, Seen>();
+  readonly #senders = new Map<string, ReceivedIds>();
 
   /** Notes a request. Returns whether it is the first with this id from this sender. */
   isFirst(sender: string, requestId: number): boolean {
@@ -31,7 +31,7 @@ export class RequestDeduplicator {
     return true;
   }
 
-  #remember(sender: string, seen: Seen): void {
+  #remember(sender: string, seen: ReceivedIds): void {
     this.#senders.delete(sender);
     this.#senders.set(sender, seen);
     const [leastRecent] = this.#senders.keys();
@@ -41,7 +41,7 @@ export class RequestDeduplicator {
   }
 }
 
-function raiseFloor(seen: Seen): void {
+function raiseFloor(seen: ReceivedIds): void {
   const [oldest = 0] = seen.above;
   seen.above.delete(oldest);
   seen.floor = Math.max(seen.floor, oldest);

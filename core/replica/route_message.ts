@@ -8,7 +8,7 @@ import type { NodeStatus, ReplicaMessage } from "../raft/message.ts";
 import type { ReplicaParts } from "./parts.ts";
 
 /** A received message, with the time and the node's state at its arrival. */
-interface Arrival {
+interface ReceivedMessage {
   readonly from: NodeId;
   readonly message: ReplicaMessage;
   readonly now: Instant;
@@ -21,7 +21,7 @@ interface Arrival {
 /** Passes a message to the component that handles its type. */
 export function routeMessage<Result>(
   parts: ReplicaParts<Result>,
-  { from, message, now, stateIndex, status }: Arrival,
+  { from, message, now, stateIndex, status }: ReceivedMessage,
 ): void {
   const timing = { nowMs: now.monotonicMs, backoffMs: parts.heartbeatMs / 2 };
   switch (message.type) {

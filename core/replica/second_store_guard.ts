@@ -86,7 +86,8 @@ export class SecondStoreGuard {
    * `answer` is null if none came in time.
    */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
-    const verdict = answer && judge({ kind: "roster", own: this.roster, member, answer });
+    const verdict = answer &&
+      judge({ kind: "listed_member_response", own: this.roster, member, answer });
     if (verdict?.action === "fence") return this.fence(verdict.reason);
     this.#awaited.delete(member);
     if (this.#awaited.size === 0) this.onWaitOver();

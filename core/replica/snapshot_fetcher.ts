@@ -10,7 +10,7 @@ import type { SnapshotChunk, SnapshotMeta } from "../raft/snapshot/snapshot.ts";
 const ATTEMPTS_MAX = 5;
 
 /** The member that sends the snapshot. */
-interface Source {
+interface SnapshotSource {
   readonly id: NodeId;
   /** The snapshot that the member is sending, or null before the first chunk. */
   readonly meta: SnapshotMeta | null;
@@ -23,7 +23,7 @@ interface Source {
 /** Tracks the download of a snapshot for a repair: which member to ask, for which chunk, and when. */
 export class SnapshotFetcher {
   readonly #repeatMs: number;
-  #source: Source | null = null;
+  #source: SnapshotSource | null = null;
 
   /** @param repeatMs Time until the first repetition of a request that got no response. */
   constructor(repeatMs: number) {
@@ -81,16 +81,16 @@ export class SnapshotFetcher {
     if (peer === undefined || this.#source?.id === peer) this.#source = null;
   }
 
-  #onRequested(source: Source, nowMs: number): void {
+  #onRequested(source: SnapshotSource, nowMs: number): void {
     source.dueMs = nowMs + this.#repeatMs * 2 ** source.attempts++;
   }
 }
 
-function newSource(id: NodeId | null): Source | null {
+function newSource(id: NodeId | null): SnapshotSource | null {
   return id === null ? null : { id, meta: null, offsetBytes: 0, attempts: 0, dueMs: 0 };
 }
 
-function offsetOf({ meta, offsetBytes }: Source): SnapshotOffset {
+function offsetOf({ meta, offsetBytes }: SnapshotSource): SnapshotOffset {
   return { index: meta?.last.index ?? INDEX_ZERO, offsetBytes };
 }
 

@@ -38,7 +38,7 @@ export class Snapshots {
    * Whether a follower has needed a newer snapshot than the newest one, which may be corrupt. The
    * flag stays set when the leadership ends, since a leader hands over before it shuts down.
    */
-  #wasNeeded = false;
+  #wasNeededByFollower = false;
 
   /** @param newest The newest stored snapshot. */
   constructor(
@@ -68,7 +68,7 @@ export class Snapshots {
    * it.
    */
   get isDispensable(): boolean {
-    return !this.#wasNeeded && !this.#policy.isShortOfRoom && !this.#policy.wastesSpace;
+    return !this.#wasNeededByFollower && !this.#policy.isShortOfRoom && !this.#policy.wastesSpace;
   }
 
   /**
@@ -91,7 +91,7 @@ export class Snapshots {
     { now, capture }: { readonly now: Instant; readonly capture: () => StateSnapshot | null },
   ): void {
     const demand = this.#node.snapshotDemandAt(appliedIndex);
-    this.#wasNeeded ||= demand.isNeeded;
+    this.#wasNeededByFollower ||= demand.isNeeded;
     if (this.#captured === null && this.#isDue(demand, now)) {
       this.#captured = capture();
       if (this.#captured !== null) this.#policy.onBegin();
@@ -162,7 +162,7 @@ export class Snapshots {
   #onNewest(meta: SnapshotMeta): void {
     if (meta.last.index > (this.#newest?.last.index ?? INDEX_ZERO)) {
       this.#newest = meta;
-      this.#wasNeeded = false;
+      this.#wasNeededByFollower = false;
     }
     this.#endFulfilled();
   }

@@ -7,7 +7,7 @@ import type { RaftNode } from "../raft/node.ts";
 /** Maximum number of traced writes. Further ones get no timings. */
 const TRACED_MAX = 64;
 
-interface Traced {
+interface TracedWrite {
   readonly arrivedAtMs: number;
   readonly appendedAtMs: number;
   durableAtMs: number | null;
@@ -20,11 +20,11 @@ interface Traced {
  * applied.
  */
 export class WriteTimings {
-  readonly #traced = new Map<LogIndex, Traced>();
+  readonly #traced = new Map<LogIndex, TracedWrite>();
 
   /** Begins to trace the entry at `index`. */
-  begin(index: LogIndex, moments: { readonly arrivedAtMs: number; readonly nowMs: number }): void {
-    const { arrivedAtMs, nowMs } = moments;
+  begin(index: LogIndex, times: { readonly arrivedAtMs: number; readonly nowMs: number }): void {
+    const { arrivedAtMs, nowMs } = times;
     if (this.#traced.size >= TRACED_MAX) return;
     this.#traced.set(index, {
       arrivedAtMs,

@@ -23,13 +23,13 @@ import { LOOKUP_MS_MAX } from "@raftkv/transport/internal";
 import type { NodeConfig } from "../config/config.ts";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { JoinReporter, OWN_URL, WAITS_TOO } from "./join_reporter.ts";
+import { ALSO_JOINING_PROBLEM, JoinReporter, OWN_URL_PROBLEM } from "./join_reporter.ts";
 import { checkListedUrl, isListedUrl } from "./listed_cluster.ts";
 import {
   askMembers,
   type MembersClientOptions,
   type MembersResult,
-  rosterIn,
+  responderMemberList,
 } from "./members_client.ts";
 import {
   explainOtherCluster,
@@ -86,19 +86,19 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
   return await retry(request, async (url) => {
     const result = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });
     if (result.kind === "refused" && result.run !== undefined) {
-      return result.run === request.run ? OWN_URL : WAITS_TOO;
+      return result.run === request.run ? OWN_URL_PROBLEM : ALSO_JOINING_PROBLEM;
     }
     if (result.kind !== "responded") return problemOf(result);
     const { response, list } = result;
     const hidden = response.members.find((member) => !isDialable(member.url));
-    if (hidden !== undefined) return hiddenProblem(hidden);
+    if (hidden !== undefined) return undialableUrlProblem(hidden);
     if (!hasProbed) await warnOfUnreachable(list, request);
     hasProbed = true;
     const isLost = response.members.some((member) =>
       member.url === own && member.incarnation !== undefined && member.id !== replaces
     );
     if (isLost && request.heals === true) return await askToHeal(url, request);
-    const member = ownMember(request, response);
+    const member = adoptableMember(request, response);
     if (member !== null) {
       // An uncommitted change can still be undone, and with it the node's id.
       return response.committed
@@ -115,8 +115,8 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
       );
     }
     if (change.kind !== "responded") return problemOf(change);
-    const added = ownMember(request, change.response);
-    return added === null ? REMOVED_AGAIN : joinedAs(added, change.list);
+    const added = adoptableMember(request, change.response);
+    return added === null ? REMOVED_AGAIN_PROBLEM : joinedAs(added, change.list);
   });
 }
 
@@ -151,11 +151,11 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
       others().map(async (member): Promise<Survey> => {
         const result = await askMembers(member.url, {
           ...request,
-          timeoutMs: SURVEY_MS,
+          timeoutMs: SURVEY_TIMEOUT_MS,
           isStale: true,
         });
         results.set(member, result);
-        return { member, answer: result.kind === "empty" ? "empty" : rosterIn(result) };
+        return { member, answer: result.kind === "empty" ? "empty" : responderMemberList(result) };
       }),
     );
     const verdict = judge({ kind: "survey", own: node, surveys, leaders: leadersAmong(results) });
@@ -170,7 +170,7 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
       : await rejoin(request, { round, witnesses: step.witnesses, results });
     if ("nodeId" in outcome) return outcome;
     // Members that start together miss each other at first.
-    if (round >= QUIET_ROUNDS) {
+    if (round >= ROUNDS_BEFORE_REPORTING) {
       for (const { url, problem } of [outcome].flat()) reporter.onFailedAttempt(url, problem);
     }
     reporter.onFailedRound();
@@ -208,15 +208,15 @@ async function rejoin(
     return knowsLeader ? [{ url: member.url, members: result.response.members }] : [];
   });
   const asked = led[round % led.length];
-  if (asked === undefined) return { url: witnesses[0]!.url, problem: NO_QUORUM };
+  if (asked === undefined) return { url: witnesses[0]!.url, problem: NO_QUORUM_ADVICE };
   const { url, members } = asked;
   const isOwn = (each: MemberJson) => each.url === own && hasName(each.id, name);
   // The node's URL differs from that in its list. Unless the cluster confirms that the member has
   // moved, the node may be a clone with an address of its own.
   if (!members.some(isOwn) && !isListedUrl(request.config, name)) {
     // A follower may not have heard of the move yet.
-    const latest = await askMembers(url, { ...request, timeoutMs: SURVEY_MS });
-    if (latest.kind !== "responded") return { url, problem: NO_QUORUM };
+    const latest = await askMembers(url, { ...request, timeoutMs: SURVEY_TIMEOUT_MS });
+    if (latest.kind !== "responded") return { url, problem: NO_QUORUM_ADVICE };
     if (!latest.response.members.some(isOwn)) checkListedUrl(request.config, name);
   }
   const joined = await askToHeal(url, { ...request, name, url: own });
@@ -268,7 +268,7 @@ async function askToHeal(
   }
   if (result.kind !== "responded") return problemOf(result);
   const added = unusedMemberAt(url, result.response);
-  return added === undefined ? REMOVED_AGAIN : joinedAs(added, result.list);
+  return added === undefined ? REMOVED_AGAIN_PROBLEM : joinedAs(added, result.list);
 }
 
 /**
@@ -284,11 +284,14 @@ export async function findMembers(
 ): Promise<readonly Member[]> {
   const { urls, onEvent } = request;
   const { clusterId, self } = node;
-  const isDamaged = isStateLost(recovered) || recoveredEntries(recovered).some(isCorrupt);
+  const hasCorruption = isStateLost(recovered) || recoveredEntries(recovered).some(isCorrupt);
   const configuration = configurationOf([]);
-  const own = { ...node, isDamaged, storeId: null, revision: null, configuration, index: 0 };
+  const own = { ...node, hasCorruption, storeId: null, revision: null, configuration, index: 0 };
   const results = await Promise.all(urls.map(async (url) => {
-    return { url, result: await askMembers(url, { ...request, timeoutMs: FIND_MS }) };
+    return {
+      url,
+      result: await askMembers(url, { ...request, timeoutMs: FIND_MEMBERS_TIMEOUT_MS }),
+    };
   }));
   for (const { url, result } of results) {
     if (result.kind !== "responded") {
@@ -296,7 +299,7 @@ export async function findMembers(
       continue;
     }
     const { list } = result;
-    const verdict = judge({ kind: "first_list", own, list });
+    const verdict = judge({ kind: "member_list_at_start", own, list });
     throwIfStopped(verdict, self.id as NodeId);
     if (verdict.reason === "member") return list.members;
     if (verdict.reason === "other_store") {
@@ -344,7 +347,11 @@ async function warnOfUnreachable({ members }: MemberList, request: JoinRequest):
     incarnation !== undefined && id !== request.replaces && url !== request.url
   );
   await Promise.all(others.map(async ({ id, url }) => {
-    const result = await askMembers(url, { ...request, timeoutMs: FIND_MS, isStale: true });
+    const result = await askMembers(url, {
+      ...request,
+      timeoutMs: FIND_MEMBERS_TIMEOUT_MS,
+      isStale: true,
+    });
     if ("from" in result && (result.from ?? id) === id) return;
     const cause = "from" in result ? `${result.from} responds there` : result.reason;
     const reason =
@@ -358,7 +365,7 @@ async function warnOfUnreachable({ members }: MemberList, request: JoinRequest):
  * Returns the message for a member whose URL has an address that is only good for listening, such
  * as 0.0.0.0.
  */
-function hiddenProblem({ id, url }: MemberJson): string {
+function undialableUrlProblem({ id, url }: MemberJson): string {
   return `Others cannot connect to member ${id} at ${url}: start it with --advertise and a URL that they can use`;
 }
 
@@ -369,7 +376,7 @@ function hiddenProblem({ id, url }: MemberJson): string {
  *
  * @throws {JoinRefusedError} if the URL is that of a member with data
  */
-function ownMember(
+function adoptableMember(
   { url, replaces }: JoinRequest,
   response: MembersAnswer,
 ): MemberJson | null {
@@ -415,15 +422,16 @@ function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): strin
 const NEEDS_CREDENTIALS = "needs the cluster secret and, with TLS, a certificate from the " +
   "cluster's CA: Check that it has the same secret as the members (RAFTKV_SECRET or --secret-file)";
 
-const NO_QUORUM =
+const NO_QUORUM_ADVICE =
   "It has the cluster's data, but cannot reach a majority. Start the members that " +
   `have their data. If a majority has lost its data, stop that node and run ${RECOVER} on its ` +
   `directory; this node then joins automatically. ${RECOVERY_RULE}`;
-const REMOVED_AGAIN = "The cluster added this node as a member, but has already removed it again";
+const REMOVED_AGAIN_PROBLEM =
+  "The cluster added this node as a member, but has already removed it again";
 
 const REQUEST_MS = 5_000;
-const SURVEY_MS = 2_000;
-const FIND_MS = 500;
-const QUIET_ROUNDS = 4;
+const SURVEY_TIMEOUT_MS = 2_000;
+const FIND_MEMBERS_TIMEOUT_MS = 500;
+const ROUNDS_BEFORE_REPORTING = 4;
 const PAUSE_MS_MIN = 100;
 const PAUSE_MS_MAX = 2_000;

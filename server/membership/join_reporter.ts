@@ -15,20 +15,21 @@ const JOIN_GRACE_MS = 7_000;
  * Extra time for one more round after a new problem, such as another node having just been added
  * first.
  */
-const PROGRESS_MS = 2_000;
+const NEW_PROBLEM_GRACE_MS = 2_000;
 
 /**
  * Advice for when there may be no cluster to join. It asks for a new directory, because one that
  * has begun to join keeps trying at each start, whatever the settings say.
  */
-const FOUND_IT = "If no cluster exists yet, start one node without --join, on a new data directory";
+const BOOTSTRAP_ADVICE =
+  "If no cluster exists yet, start one node without --join, on a new data directory";
 
 /** The message for a `--join` URL whose node is itself waiting to join. */
-export const WAITS_TOO = `It is waiting to join, too. ${FOUND_IT}`;
+export const ALSO_JOINING_PROBLEM = `It is waiting to join, too. ${BOOTSTRAP_ADVICE}`;
 
 /** The message for a `--join` URL that leads to this node itself. */
-export const OWN_URL =
-  `The URL leads to this node itself, but --join must name another node. ${FOUND_IT}`;
+export const OWN_URL_PROBLEM =
+  `The URL leads to this node itself, but --join must name another node. ${BOOTSTRAP_ADVICE}`;
 
 export interface JoinReporterOptions {
   readonly host: Pick<Host, "clock">;
@@ -70,10 +71,11 @@ export class JoinReporter {
   onFailedRound(): void {
     const { host: { clock }, onEvent } = this.#options;
     const failures = this.#failures.splice(0);
-    const graceMs = JOIN_GRACE_MS + (failures.some(({ isNew }) => isNew) ? PROGRESS_MS : 0);
+    const graceMs = JOIN_GRACE_MS +
+      (failures.some(({ isNew }) => isNew) ? NEW_PROBLEM_GRACE_MS : 0);
     if (clock.nowMs() - this.#startMs < graceMs) return;
     // All nodes may share one list, so the node's own URL is a mistake only if there is no other.
-    const others = failures.filter(({ problem }) => problem !== OWN_URL);
+    const others = failures.filter(({ problem }) => problem !== OWN_URL_PROBLEM);
     for (const { url, problem } of others.length > 0 ? others : failures) {
       if (problem !== this.#warnings.get(url)) onEvent({ kind: "join_stalled", url, problem });
       this.#warnings.set(url, problem);

@@ -36,7 +36,7 @@ export class LearnerProgressReporter {
   #percent = -1;
   /** The number of consecutive checks at which the node had no leader. */
   #leaderlessCount = 0;
-  #waitsFor: Wait | null = null;
+  #waitsFor: WaitReason | null = null;
 
   constructor(options: LearnerProgressOptions) {
     this.#options = options;
@@ -77,7 +77,7 @@ export class LearnerProgressReporter {
     const { replica, registeredUrl, isReceiving, lacksMemory, onEvent } = this.#options;
     const isLeaderless = replica.leaderId === null && this.#role !== "learner" && !isReceiving?.();
     this.#leaderlessCount = isLeaderless ? this.#leaderlessCount + 1 : 0;
-    const isUnreached = this.#leaderlessCount > QUIET_REPORTS;
+    const isUnreached = this.#leaderlessCount > LEADERLESS_CHECKS_MAX;
     const waitsFor = isUnreached ? "connection" : lacksMemory() ? "quota" : null;
     if (waitsFor === this.#waitsFor) return;
     this.#waitsFor = waitsFor;
@@ -113,9 +113,9 @@ const PAUSE_MS = 1_000;
  * How many checks without a leader pass before a warning. That is longer than a first connection or
  * an election takes.
  */
-const QUIET_REPORTS = 3;
+const LEADERLESS_CHECKS_MAX = 3;
 
-type Wait = Extract<NodeEvent, { kind: "awaits_promotion" }>["waitsFor"];
+type WaitReason = Extract<NodeEvent, { kind: "awaits_promotion" }>["waitsFor"];
 
 /**
  * A member's role. Here, a `candidate` is a learner whose promotion to a voter is pending or in

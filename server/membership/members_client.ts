@@ -70,7 +70,7 @@ interface MembersRequest extends MembersClientOptions {
   /**
    * A shorter timeout, which only notifies the caller. The request stays open for a late response.
    */
-  readonly patience?: Pick<TimedDial, "limitMs" | "onTimeout">;
+  readonly softTimeout?: Pick<TimedDial, "limitMs" | "onTimeout">;
   /** Whether the other node may respond from its own state, without a leader. */
   readonly isStale?: boolean;
   readonly body?: MembersBody;
@@ -117,7 +117,7 @@ async function send(
   request: MembersRequest,
   headers: Readonly<Record<string, string>>,
 ): Promise<{ readonly headers: Headers; readonly text: string } | { readonly reason: string }> {
-  const { host, timeoutMs, patience, credentials, signal, isStale = false, body } = request;
+  const { host, timeoutMs, softTimeout, credentials, signal, isStale = false, body } = request;
   const url = credentials?.secured(memberUrl) ?? memberUrl;
   const init = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
   const consistency = isStale ? "&consistency=stale" : "";
@@ -139,7 +139,9 @@ async function send(
     }, credentials?.certificates ?? null);
     // The timers must see the lookup that has just begun.
     limits.defer(setDialTimer(timers, { ...lookup, limitMs, onTimeout: () => timeout.abort() }));
-    if (patience !== undefined) limits.defer(setDialTimer(timers, { ...lookup, ...patience }));
+    if (softTimeout !== undefined) {
+      limits.defer(setDialTimer(timers, { ...lookup, ...softTimeout }));
+    }
     const response = await responding;
     return { headers: response.headers, text: await response.text() };
   } catch (error) {
@@ -163,14 +165,14 @@ export async function askRoster(
   url: string,
   request: MembersRequest,
 ): Promise<RosterAnswer | null> {
-  return rosterIn(await askMembers(url, { ...request, isStale: true }));
+  return responderMemberList(await askMembers(url, { ...request, isStale: true }));
 }
 
 /**
  * Returns the member list in a result, with the id of its sender; null if the node did not send
  * both.
  */
-export function rosterIn(result: MembersResult): RosterAnswer | null {
+export function responderMemberList(result: MembersResult): RosterAnswer | null {
   if (result.kind !== "responded" || result.from === null) return null;
   const { clusterId, index, members } = result.list;
   return { clusterId, nodeId: result.from, index, members };
@@ -193,12 +195,12 @@ export const TRANSFER_MS = 1_000;
 function parseResult(text: string, headers: Headers): MembersResult {
   const from = parseNodeId(headers.get("raftkv-node") ?? "");
   const json = parseJson(text);
-  const parsed = MEMBERS.safeParse(json);
+  const parsed = MEMBERS_SCHEMA.safeParse(json);
   if (parsed.success) {
     const response = parsed.data as MembersAnswer;
     return { kind: "responded", response, list: listIn(response, headers), from };
   }
-  const failure = FAILURE.safeParse(json);
+  const failure = FAILURE_SCHEMA.safeParse(json);
   if (!failure.success) {
     return { kind: "silent", reason: "The server at this URL is not a RaftKV node" };
   }
@@ -215,7 +217,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-const MEMBERS = z.object({
+const MEMBERS_SCHEMA = z.object({
   clusterId: z.string().min(1).max(64),
   storeId: z.string().max(64).optional(),
   leaderId: z.string().nullable(),
@@ -231,7 +233,7 @@ const MEMBERS = z.object({
   })).max(1_000),
 });
 
-const FAILURE = z.object({
+const FAILURE_SCHEMA = z.object({
   error: z.object({
     code: z.string(),
     message: z.string(),

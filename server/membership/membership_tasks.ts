@@ -11,7 +11,7 @@
 // lost it.
 //
 // This file starts the tasks of a running node. They choose its peers (peer_connections.ts), find
-// members that its log does not name yet (introductions.ts), correct its URL
+// members that its log does not name yet (peer_discovery.ts), correct its URL
 // (advertised_url.ts), and ask whether it is still a member (removal_check.ts).
 //
 // Invariants:
@@ -35,7 +35,7 @@ import type { SocketMesh } from "@raftkv/transport/internal";
 import type { ReportedService } from "../service/reports/sources.ts";
 import type { AdminService } from "../service/services.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
-import { Introductions } from "./introductions.ts";
+import { PeerDiscovery } from "./peer_discovery.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
 import { askRoster } from "./members_client.ts";
 import { PeerConnections } from "./peer_connections.ts";
@@ -70,7 +70,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   const { clusterId, replica, admin, isAdvertised, signal, onEvent } = options;
   const { clock } = options.host;
   const timeoutMs = REQUEST_MS;
-  const roster = () => ({ clusterId, nodeId: replica.id, members: replica.members });
+  const memberList = () => ({ clusterId, nodeId: replica.id, members: replica.members });
   const peers = new PeerConnections({
     ...options,
     clock,
@@ -86,7 +86,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       isAdvertised,
       signal,
       isOwn: async (url) => {
-        const own = roster();
+        const own = memberList();
         const answer = await askRoster(url, { ...options, timeoutMs });
         return answer !== null && isFromSelf(answer, own);
       },
@@ -100,14 +100,14 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   ];
   const { snapshotIndex } = replica.status();
   const listed = { clusterId: options.listedClusterId, members: options.listed };
-  watchListedCluster(() => ({ ...roster(), snapshotIndex, listed }), options).catch((error) => {
+  watchListedCluster(() => ({ ...memberList(), snapshotIndex, listed }), options).catch((error) => {
     if (!signal.aborted) options.onVerdict(judge({ kind: "failure", error }));
   });
 
   let configuration: Configuration | null = null;
   let isCommitted = false;
   let leaderId: NodeId | null = null;
-  const review = () => {
+  const runTasksIfChanged = () => {
     if (
       replica.configuration === configuration && replica.leaderId === leaderId &&
       replica.isConfigurationCommitted === isCommitted
@@ -115,8 +115,8 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
     ({ configuration, leaderId, isConfigurationCommitted: isCommitted } = replica);
     for (const task of tasks) task.update();
   };
-  review();
-  return review;
+  runTasksIfChanged();
+  return runTasksIfChanged;
 }
 
 /** Starts the periodic rounds of peer discovery and of the check for removal. */
@@ -130,11 +130,11 @@ function startRounds(options: MembershipTaskOptions, connections: PeerConnection
   });
   // A node without a port has no peers, and the timers would keep its program alive.
   if (!options.hasPort) return removal;
-  options.transport.startIntroductions(
-    new Introductions({
+  options.transport.startDiscovery(
+    new PeerDiscovery({
       ...options,
       connections,
-      onHeard: (sender) => removal.onIntroduction(sender),
+      onHeard: (sender) => removal.onDiscoveryMessage(sender),
     }),
   );
   removal.start();

@@ -5,12 +5,12 @@
 import { configurationOf, type Member, POSITION_ZERO, type RaftTiming } from "@raftkv/core/raft";
 import type { EmptyNode } from "@raftkv/core/replica";
 import { MESH_LIMITS, type PeerSocket } from "@raftkv/transport";
-import { type ProvenIntroduction, SocketMesh } from "@raftkv/transport/internal";
+import { type AuthenticatedDiscoveryMessage, SocketMesh } from "@raftkv/transport/internal";
 import type { Credentials } from "../auth/credentials.ts";
 import { meshTimersOn, sleep } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
-import { introductionPauseMs } from "./introductions.ts";
+import { discoveryPauseMs } from "./peer_discovery.ts";
 import { runAt, UNTIL_LOOKED_UP } from "./members_client.ts";
 
 /** The empty node that listens for its former peers. */
@@ -46,17 +46,17 @@ export class OldPeers implements AsyncDisposable {
       dial: (url) => host.network.dialPeer(url, credentials.certificates),
       events: { onMessage: () => {}, onPeerUp: () => {}, onPeerDown: () => {} },
     });
-    this.#mesh.startIntroductions({
+    this.#mesh.startDiscovery({
       acceptsAnyCluster: true,
-      introduction: {
+      discoveryMessage: {
         configuration: configurationOf([]),
         position: POSITION_ZERO,
         url,
         memberUrls: [],
       },
-      pauseMs: introductionPauseMs(timing),
+      pauseMs: discoveryPauseMs(timing),
       nextRound: () => [],
-      onIntroduction: (sender) => this.#onIntroduction(sender),
+      onDiscoveryMessage: (sender) => this.#onDiscoveryMessage(sender),
     });
   }
 
@@ -77,7 +77,7 @@ export class OldPeers implements AsyncDisposable {
   async listen(): Promise<void> {
     const { host, credentials, node, timing, signal } = this.#options;
     // A peer's attempt that began while this host was unreachable has to time out first.
-    const waitMs = MESH_LIMITS.handshakeMsMax + 2 * introductionPauseMs(timing);
+    const waitMs = MESH_LIMITS.handshakeMsMax + 2 * discoveryPauseMs(timing);
     const ended = AbortSignal.any([signal, this.#heard.signal]);
     try {
       // The peers must first resolve this node's host name. A request to its own URL takes about as
@@ -94,7 +94,7 @@ export class OldPeers implements AsyncDisposable {
     await this.#mesh.close();
   }
 
-  #onIntroduction({ from: id, url, configuration }: ProvenIntroduction): void {
+  #onDiscoveryMessage({ from: id, url, configuration }: AuthenticatedDiscoveryMessage): void {
     const ownUrl = this.#options.node.url;
     if (url === ownUrl || !configuration.members.some((member) => member.url === ownUrl)) return;
     this.#members.set(url, { id, url });

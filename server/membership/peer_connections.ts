@@ -106,7 +106,7 @@ export class PeerConnections {
 
   #choosePeers(): void {
     const { id, peers } = this.#options.replica;
-    const wanted = peers.map((peer) => this.#withDirectory(peer));
+    const wanted = peers.map((peer) => this.#withIncarnation(peer));
     for (const other of [...this.#admitted, ...this.#knownMembers]) {
       if (other.id !== id && !wanted.some((peer) => peer.id === other.id)) wanted.push(other);
     }
@@ -119,7 +119,7 @@ export class PeerConnections {
    * majority may have accepted an initial member that lost its directory, and whose old incarnation
    * only this process has seen.
    */
-  #withDirectory(peer: Member): Member {
+  #withIncarnation(peer: Member): Member {
     const { incarnation } = this.#admitted.find(({ id }) => id === peer.id) ?? {};
     return incarnation === undefined ? peer : { incarnation, ...peer };
   }

@@ -7,9 +7,9 @@ import type { Transport } from "@raftkv/core";
 import { judge, type MemberList, type OwnMembership, type Verdict } from "@raftkv/core/internal";
 import type { Member } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
-import type { ProvenIntroduction } from "@raftkv/transport/internal";
+import type { AuthenticatedDiscoveryMessage } from "@raftkv/transport/internal";
 import { askMembers, type MembersClientOptions, type MembersResult } from "./members_client.ts";
-import { OTHER_STORE } from "./stop_errors.ts";
+import { OTHER_STORE_REASON } from "./stop_errors.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { repeat } from "../host/clock.ts";
 
@@ -67,7 +67,7 @@ export class RemovalCheck {
    * since their link opened. A new link alone proves nothing, since a member also links with a
    * removed node whose log has a later term.
    */
-  #doubted: readonly Member[] = [];
+  #unconfirmedPeers: readonly Member[] = [];
   #roundsWithoutLeader = 0;
 
   constructor(options: RemovalCheckOptions) {
@@ -95,14 +95,20 @@ export class RemovalCheck {
    * Handles a discovery message. If the sender records a different data directory for this node,
    * reads the sender's member list linearizably, to confirm that it has a quorum.
    */
-  onIntroduction({ from: witness, url, configuration: { members } }: ProvenIntroduction): void {
-    if (judge({ kind: "introduction", own: this.#own, members }).reason !== "doubt") return;
+  onDiscoveryMessage(
+    { from: witness, url, configuration: { members } }: AuthenticatedDiscoveryMessage,
+  ): void {
+    if (judge({ kind: "discovery", own: this.#own, members }).reason !== "needs_confirmation") {
+      return;
+    }
     this.#ask(url, (list) => {
-      this.#options.onVerdict(judge({ kind: "rival_list", own: this.#own, witness, list }));
+      this.#options.onVerdict(
+        judge({ kind: "conflicting_membership", own: this.#own, witness, list }),
+      );
     });
   }
 
-  get #isSearching(): boolean {
+  get #isSearchingForLeader(): boolean {
     return this.#roundsWithoutLeader > 1;
   }
 
@@ -116,39 +122,47 @@ export class RemovalCheck {
       self: { id: replica.id, url, incarnation },
       configuration: replica.configuration,
       index: Math.min(replica.configurationIndex, commitIndex),
-      isDamaged: replica.damage.isStateLost || replica.damage.lost.length > 0,
+      hasCorruption: replica.damage.isStateLost || replica.damage.lost.length > 0,
     };
   }
 
   #askRound(): void {
     const { replica, transport } = this.#options;
     if (replica.leaderId === null) this.#roundsWithoutLeader++;
-    const doubtedIds = this.#doubted.map(({ id }) => id);
+    const unconfirmedIds = this.#unconfirmedPeers.map(({ id }) => id);
     // On an empty node, `askWhileEmpty` already queries the members, and `SecondStoreGuard` fences
     // the directory if necessary.
     const peers = replica.configurationIndex === 0 ? [] : replica.peers;
-    this.#doubted = peers.filter(({ id }) => !transport.isUp(id) || doubtedIds.includes(id));
+    this.#unconfirmedPeers = peers.filter(({ id }) =>
+      !transport.isUp(id) || unconfirmedIds.includes(id)
+    );
     for (const url of this.#urlsToAsk()) this.#ask(url, (list) => this.#onList(url, list));
   }
 
   #urlsToAsk(): readonly string[] {
     const { replica: { peers }, urls } = this.#options;
-    if (this.#isSearching) return [...peers.map(({ url }) => url), ...urls];
-    return this.#doubted.map(({ url }) => url);
+    if (this.#isSearchingForLeader) return [...peers.map(({ url }) => url), ...urls];
+    return this.#unconfirmedPeers.map(({ url }) => url);
   }
 
   #ask(url: string, onList: (list: MemberList) => void): void {
     const { replica, transport, signal, onFound } = this.#options;
     if (url === this.#options.url || this.#asking.has(url)) return;
     this.#asking.add(url);
-    const linked = this.#doubted.find((peer) => peer.url === url && transport.isUp(peer.id));
+    const linked = this.#unconfirmedPeers.find((peer) =>
+      peer.url === url && transport.isUp(peer.id)
+    );
     askMembers(url, { ...this.#options, timeoutMs: REQUEST_MS }).then((result) => {
       this.#asking.delete(url);
       if (signal.aborted) return;
-      if (isFinal(result)) this.#doubted = this.#doubted.filter(({ id }) => id !== linked?.id);
+      if (isFinal(result)) {
+        this.#unconfirmedPeers = this.#unconfirmedPeers.filter(({ id }) => id !== linked?.id);
+      }
       if (result.kind === "responded") onList(result.list);
       const from = "from" in result ? result.from : null;
-      if (this.#isSearching && from !== null && from !== replica.id) onFound({ id: from, url });
+      if (this.#isSearchingForLeader && from !== null && from !== replica.id) {
+        onFound({ id: from, url });
+      }
     }, ignoreAbort);
   }
 
@@ -158,7 +172,7 @@ export class RemovalCheck {
     onVerdict(verdict);
     if (verdict.reason === "other_store") return this.#reportOtherStore(memberUrl);
     this.#reported.delete(memberUrl);
-    if (verdict.reason !== "member" || !this.#isSearching) return;
+    if (verdict.reason !== "member" || !this.#isSearchingForLeader) return;
     onMembers(list.members);
     this.#updateUrl(memberUrl, list).catch(ignoreAbort);
   }
@@ -168,7 +182,7 @@ export class RemovalCheck {
     const peer = replica.peers.find(({ id, url }) => url === memberUrl && !transport.isUp(id));
     if (peer === undefined || this.#reported.has(memberUrl)) return;
     this.#reported.add(memberUrl);
-    onEvent({ kind: "peer_down", peer: peer.id, reason: OTHER_STORE });
+    onEvent({ kind: "peer_down", peer: peer.id, reason: OTHER_STORE_REASON });
   }
 
   /**

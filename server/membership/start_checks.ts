@@ -10,13 +10,13 @@ import {
   askMembers,
   askRoster,
   type MembersClientOptions,
-  rosterIn,
+  responderMemberList,
   UNTIL_LOOKED_UP,
 } from "./members_client.ts";
 import { LIST_ONLY_FOUNDS } from "./stop_errors.ts";
 
 /** A node that has just begun to run. */
-interface CheckingNode extends MembersClientOptions {
+interface StartCheckOptions extends MembersClientOptions {
   readonly timing: RaftTiming;
   readonly onEvent: (event: NodeEvent) => void;
   readonly onVerdict: (verdict: Verdict) => void;
@@ -32,8 +32,8 @@ export async function checkListedCluster(
   client: MembersClientOptions,
 ): Promise<Verdict> {
   const others = own.listed.members.filter(({ id }) => !hasName(own.nodeId, id));
-  const surveys = await Promise.all((isInDoubt(own) ? others : []).map(async (member) => {
-    const request = { ...client, ...UNTIL_LOOKED_UP, timeoutMs: LISTED_MS };
+  const surveys = await Promise.all((needsConfirmation(own) ? others : []).map(async (member) => {
+    const request = { ...client, ...UNTIL_LOOKED_UP, timeoutMs: LISTED_CLUSTER_TIMEOUT_MS };
     return { member, answer: await askRoster(member.url, request) };
   }));
   return judge({ kind: "listed_cluster", own, surveys });
@@ -44,30 +44,33 @@ export async function checkListedCluster(
  * other at first. It also warns that `--cluster` adds no members to a node that has run alone.
  * Rejects when the node stops.
  */
-export async function watchListedCluster(own: () => ListedNode, node: CheckingNode): Promise<void> {
-  if (!isInDoubt(own())) return;
+export async function watchListedCluster(
+  own: () => ListedNode,
+  node: StartCheckOptions,
+): Promise<void> {
+  if (!needsConfirmation(own())) return;
   const problem = `The node is the only member of its cluster. ${LIST_ONLY_FOUNDS}`;
   node.onEvent({ kind: "list_ignored", problem });
   const { clock } = node.host;
-  const untilMs = clock.nowMs() + WATCH_MS;
+  const untilMs = clock.nowMs() + WATCH_DURATION_MS;
   while (clock.nowMs() < untilMs) {
     await sleep(clock, PAUSE_MS, node.signal);
     node.onVerdict(await checkListedCluster(own(), node));
   }
 }
 
-function isInDoubt(own: ListedNode): boolean {
-  return judge({ kind: "listed_cluster", own, surveys: [] }).reason === "doubt";
+function needsConfirmation(own: ListedNode): boolean {
+  return judge({ kind: "listed_cluster", own, surveys: [] }).reason === "needs_confirmation";
 }
 
 /**
  * While the node is empty, repeatedly asks the listed members for their member lists, and passes
  * those to the guard.
  */
-export function askWhileEmpty(guard: SecondStoreGuard, node: CheckingNode): void {
+export function askWhileEmpty(guard: SecondStoreGuard, node: StartCheckOptions): void {
   const { host: { clock }, timing, signal, onVerdict } = node;
   const ask = async ({ id: member, url }: Member) => {
-    const patience = {
+    const softTimeout = {
       limitMs: timing.electionTimeoutMsMin,
       onTimeout: () => guard.onAnswer(member, null),
     };
@@ -76,15 +79,15 @@ export function askWhileEmpty(guard: SecondStoreGuard, node: CheckingNode): void
       const result = await askMembers(url, {
         ...node,
         ...UNTIL_LOOKED_UP,
-        timeoutMs: ROSTER_MS,
-        patience,
+        timeoutMs: MEMBER_LIST_TIMEOUT_MS,
+        softTimeout,
         isStale: true,
       });
       if (result.kind === "keeps_data") {
         const { clusterId } = result;
-        onVerdict(judge({ kind: "kept_data", own: guard.roster, member, clusterId }));
+        onVerdict(judge({ kind: "member_cannot_start", own: guard.roster, member, clusterId }));
       }
-      guard.onAnswer(member, rosterIn(result));
+      guard.onAnswer(member, responderMemberList(result));
       await sleep(clock, timing.electionTimeoutMsMin / 2, signal);
     }
   };
@@ -92,12 +95,12 @@ export function askWhileEmpty(guard: SecondStoreGuard, node: CheckingNode): void
   void Promise.allSettled(guard.membersToAsk.map(ask));
 }
 
-const LISTED_MS = 500;
-const ROSTER_MS = 4_000;
+const LISTED_CLUSTER_TIMEOUT_MS = 500;
+const MEMBER_LIST_TIMEOUT_MS = 4_000;
 const PAUSE_MS = 1_000;
 
 /**
  * How long `watchListedCluster` keeps checking. A node that appears at a listed address later has
  * nothing to do with this start.
  */
-const WATCH_MS = 60_000;
+const WATCH_DURATION_MS = 60_000;

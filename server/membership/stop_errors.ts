@@ -81,7 +81,7 @@ export function errorOf({ action, reason }: Stop, self: Member): unknown {
     case "failure":
       return reason.error;
     case "removed":
-      return new NotAMemberError(id, REMOVED);
+      return new NotAMemberError(id, REMOVED_ADVICE);
     case "fence_marker":
       return new NotAMemberError(id, reason.explanation);
     case "other_directory":
@@ -122,12 +122,12 @@ export function explainFence(
   switch (reason.kind) {
     case "other_directory": {
       const { witness, stores } = reason;
-      if (stores !== undefined) return explainYielding({ witness, ...stores }, self);
+      if (stores !== undefined) return explainTwoStores({ witness, ...stores }, self);
       return `${witness} has the cluster's data and knows ${id} by another data directory. Start ` +
         `${id} on that one if it exists. If a majority still has its data, replace the node, with ` +
         `an empty directory: ${replace}. If not, stop all nodes, run ${RECOVER} on the directory ` +
         `of ${witness}, and add the others with --join. ${RECOVERY_RULE}. Keep this directory if ` +
-        `clients wrote to it (${MANUAL})`;
+        `clients wrote to it (${MANUAL_LINK})`;
     }
     case "restored":
       return `Its directory is empty, and ${reason.witness} belongs to a cluster that was ` +
@@ -139,7 +139,7 @@ export function explainFence(
         "start it on an empty directory with --join in place of --id and --cluster. If a list is " +
         "wrong, correct it and empty this directory";
     case "removed":
-      return REMOVED;
+      return REMOVED_ADVICE;
     case "set_back":
       return "Its data directory was rolled back, and lacks entries that it has acknowledged. " +
         `Start ${id} on the newer directory if that exists. Otherwise replace the node, with an ` +
@@ -153,7 +153,7 @@ export function explainFence(
   }
 }
 
-function explainYielding(
+function explainTwoStores(
   { witness, own, other }: { witness: NodeId; own: OwnMembership; other: MemberList },
   self: Member,
 ): string {
@@ -165,7 +165,7 @@ function explainYielding(
     `run ${RECOVER} on this directory, and start ${id}. ${RECOVERY_RULE}. ` +
     `To keep the other store, move this directory aside, and start ${id} on its other ` +
     `directory or on an empty one: ${replaceCommand(self)}. ` +
-    `Delete neither store before you are sure (${MANUAL})`;
+    `Delete neither store before you are sure (${MANUAL_LINK})`;
 }
 
 function describeStore(
@@ -193,7 +193,8 @@ export const LIST_ONLY_FOUNDS =
   "--cluster only bootstraps a new cluster: to add members, start this node without it, and the " +
   "others with --join on empty directories";
 
-const REMOVED = "It was removed, or replaced. To add it again, start it with --join and an empty " +
+const REMOVED_ADVICE =
+  "It was removed, or replaced. To add it again, start it with --join and an empty " +
   "directory; with --heal on, an empty directory is enough if --cluster names a member";
 
 /** The command that forces a new cluster from one surviving member, after a majority is lost. */
@@ -202,11 +203,12 @@ export const RECOVER = "raftkv recover --force-new-cluster";
 export const RECOVERY_RULE =
   "If several members have the data, recover the one whose last entry has " +
   "the highest term, and then the highest index, as raftkv wal verify shows";
-const MANUAL = "see docs/troubleshooting.md#two-stores";
+const MANUAL_LINK = "see docs/troubleshooting.md#two-stores";
 
 /**
  * The reason that is logged when there is no link to a peer because a quorum of another store
  * serves at its URL.
  */
-export const OTHER_STORE = "Its URL leads to another store. Keep this directory: it may hold the " +
-  `only copy of its data (${MANUAL})`;
+export const OTHER_STORE_REASON =
+  "Its URL leads to another store. Keep this directory: it may hold the " +
+  `only copy of its data (${MANUAL_LINK})`;

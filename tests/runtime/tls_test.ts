@@ -205,7 +205,7 @@ Deno.test(
     assert(!await authorizes({ chain: [{}, {}], isTwinTrusted: true }));
     assertFault(await authorizes({ chain: [{}, { extensions: null }], isTwinTrusted: true }), {
       ...OWN_CHECK,
-      "transport/tls/path_rules.ts": "faultOfForm may accept version 1",
+      "transport/tls/path_rules.ts": "faultOfFormat may accept version 1",
     });
   },
 );
@@ -221,7 +221,7 @@ Deno.test("node:tls authorizes a server with an X.509 v1 certificate that lacks 
   assertFault(await authorizesWithOtherKey(asVersion1(SERVER.cert, AUTHORITY)).catch(() => false), {
     ...OWN_CHECK,
     "transport/tls/der.ts": "one reason less to read only strict DER",
-    "transport/tls/path_rules.ts": "one reason less for faultOfForm",
+    "transport/tls/path_rules.ts": "one reason less for faultOfFormat",
   });
 });
 

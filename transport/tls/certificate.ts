@@ -6,8 +6,8 @@ import {
   type DerElement,
   DerReader,
   fieldsOf,
-  naturalOf,
-  requireForm,
+  parseUnsignedInteger,
+  requireWellFormed,
   TAG,
 } from "./der.ts";
 import { type DistinguishedName, latin1Of, parseName } from "./distinguished_name.ts";
@@ -92,7 +92,7 @@ function readCertificate(der: Uint8Array): Certificate {
   const fields = new DerReader(signed.content);
   const version = VERSIONS.indexOf(fields.optional(0xa0)?.toHex() ?? VERSIONS[0]!) + 1;
   fields.next(TAG.integer);
-  requireForm(version > 0 && fields.next().encoded.toHex() === algorithm.toHex());
+  requireWellFormed(version > 0 && fields.next().encoded.toHex() === algorithm.toHex());
   const issuer = parseName(fields.next().encoded);
   const validity = fieldsOf(fields.next().encoded);
   const startsMs = timeOf(validity.next());
@@ -124,12 +124,12 @@ function readCertificate(der: Uint8Array): Certificate {
 }
 
 function timeOf({ tag, content }: DerElement): number {
-  requireForm(tag === TAG.utcTime || tag === TAG.generalizedTime);
+  requireWellFormed(tag === TAG.utcTime || tag === TAG.generalizedTime);
   const text = latin1Of(content);
   const full = tag === TAG.utcTime ? `${text < "50" ? 20 : 19}${text}` : text;
-  requireForm(/^\d{14}Z$/.test(full));
+  requireWellFormed(/^\d{14}Z$/.test(full));
   const iso = full.replace(/^(.{4})(..)(..)(..)(..)(..)Z/, "$1-$2-$3T$4:$5:$6.000Z");
-  requireForm(new Date(iso).toISOString() === iso);
+  requireWellFormed(new Date(iso).toISOString() === iso);
   return Date.parse(iso);
 }
 
@@ -140,7 +140,7 @@ function readExtensions(list: Uint8Array | null): Extensions {
     const fields = new DerReader(content);
     const id = fields.next(TAG.oid).content.toHex();
     if (fields.flag() && !MAY_BE_CRITICAL.includes(id)) unknownCritical.push(id);
-    requireForm(!values.has(id));
+    requireWellFormed(!values.has(id));
     values.set(id, fields.next(TAG.octets).content);
     fields.end();
   }
@@ -169,7 +169,10 @@ function readBasicConstraints(value: Uint8Array) {
   const isAuthority = fields.flag();
   const length = fields.optional(TAG.integer);
   fields.end();
-  return { isAuthority, pathLengthMax: length === null ? Infinity : Number(naturalOf(length)) };
+  return {
+    isAuthority,
+    pathLengthMax: length === null ? Infinity : Number(parseUnsignedInteger(length)),
+  };
 }
 
 function readNameConstraints(value: Uint8Array) {

@@ -41,7 +41,7 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
   const { ca, cert, key, protocol, signal } = options;
   const address = addressOf(new URL(url));
   if (ca === undefined) {
-    await awaitGreeting(address, signal);
+    await probeHandshake(address, signal);
     return await systemLookups.accompany(address, signal, () => connectByRuntime(address, options));
   }
   await loadSignatures();
@@ -113,7 +113,7 @@ export async function handshakeAsClient(
  *
  * @throws {Error} if the TCP connection fails, or the signal aborts
  */
-async function awaitGreeting(address: Address, signal: AbortSignal): Promise<void> {
+async function probeHandshake(address: Address, signal: AbortSignal): Promise<void> {
   const plain = await connectTcp(address, signal);
   const name = isIP(address.host) === 0 ? { servername: address.host } : {};
   try {

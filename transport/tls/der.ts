@@ -42,13 +42,13 @@ export class DerReader {
     const bytes = this.#bytes;
     const start = this.#at;
     const [found = 0, first = 0, second = 0, third = 0] = bytes.subarray(start, start + 4);
-    requireForm(found === (tag ?? found) && (found & 0x1f) !== 0x1f);
+    requireWellFormed(found === (tag ?? found) && (found & 0x1f) !== 0x1f);
     const size = first === 0x82 ? 256 * second + third : first === 0x81 ? second : first;
     // The shortest form only. No handshake carries a value of more than 64 KiB.
     const headBytes = size < 0x80 ? 2 : size < 0x100 ? 3 : 4;
-    requireForm(first === (headBytes === 2 ? size : 0x7e + headBytes));
+    requireWellFormed(first === (headBytes === 2 ? size : 0x7e + headBytes));
     this.#at += headBytes + size;
-    requireForm(this.#at <= bytes.length);
+    requireWellFormed(this.#at <= bytes.length);
     const encoded = bytes.subarray(start, this.#at);
     return { tag: found, content: encoded.subarray(headBytes), encoded };
   }
@@ -61,14 +61,14 @@ export class DerReader {
   /** Reads a BOOLEAN that may be missing, and is false then. */
   flag(): boolean {
     const hex = this.optional(TAG.boolean)?.toHex() ?? "00";
-    requireForm(hex === "00" || hex === "ff");
+    requireWellFormed(hex === "00" || hex === "ff");
     return hex === "ff";
   }
 
   /** Reads a BIT STRING of whole bytes. */
   wholeBytes(): Uint8Array {
     const { content } = this.next(TAG.bits);
-    requireForm(content[0] === 0);
+    requireWellFormed(content[0] === 0);
     return content.subarray(1);
   }
 
@@ -81,7 +81,7 @@ export class DerReader {
 
   /** Requires that nothing is left. */
   end(): void {
-    requireForm(this.#at === this.#bytes.length);
+    requireWellFormed(this.#at === this.#bytes.length);
   }
 }
 
@@ -99,8 +99,8 @@ export function fieldsOf(bytes: Uint8Array): DerReader {
 }
 
 /** Decodes the content of a DER INTEGER, which must not be negative. */
-export function naturalOf(content: Uint8Array): bigint {
-  requireForm(content.length > 0 && content[0]! < 0x80);
+export function parseUnsignedInteger(content: Uint8Array): bigint {
+  requireWellFormed(content.length > 0 && content[0]! < 0x80);
   return BigInt(`0x${content.toHex()}`);
 }
 
@@ -109,6 +109,6 @@ export function naturalOf(content: Uint8Array): bigint {
  *
  * @throws {RangeError} if the condition is false
  */
-export function requireForm(isRight: boolean): asserts isRight {
+export function requireWellFormed(isRight: boolean): asserts isRight {
   if (!isRight) throw new RangeError("Cannot read the certificate: It is not well-formed DER");
 }

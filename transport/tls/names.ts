@@ -26,7 +26,7 @@ export function hostOf(url: string | URL): string {
  * stands for the whole first label, before at least two others (RFC 9525, section 6.3). The common
  * name does not count.
  */
-export function namesHost({ names }: Certificate, host: string): boolean {
+export function isValidForHost({ names }: Certificate, host: string): boolean {
   if (isIP(host) !== 0) {
     return names.some(({ tag, content }) => tag === IP && addressOf(content) === host);
   }
@@ -39,35 +39,35 @@ export function namesHost({ names }: Certificate, host: string): boolean {
  * constraints on host names and IP addresses are evaluated. A constraint on any other type of name
  * rejects all names of that type.
  */
-export function allowsNames(authority: Certificate, certificate: Certificate): boolean {
+export function nameConstraintsAllow(authority: Certificate, certificate: Certificate): boolean {
   const { permitted, excluded } = authority;
   // The subject counts as a directory name.
   const names = [...certificate.names, { tag: DIRECTORY, content: new Uint8Array() }];
   if (names.length * (permitted.length + excluded.length) > COMPARISONS_MAX) return false;
   return names.every(({ tag, content }) => {
-    const inside = ofForm(permitted, tag);
-    const outside = ofForm(excluded, tag);
+    const inside = subtreesOfType(permitted, tag);
+    const outside = subtreesOfType(excluded, tag);
     if (inside.length + outside.length === 0) return true;
-    const form = FORMS.get(tag & FORM_BITS);
+    const form = NAME_TYPES.get(tag & NAME_TYPE_BITS);
     if (form === undefined || tag !== form.tag || !form.isValid(content)) return false;
     return (inside.length === 0 || inside.some((base) => form.isWithin(content, base))) &&
-      !outside.some((base) => form.touches(content, base));
+      !outside.some((base) => form.mayOverlap(content, base));
   });
 }
 
-function ofForm(subtrees: readonly DerElement[], tag: number): Uint8Array[] {
-  return subtrees.filter((each) => (each.tag & FORM_BITS) === (tag & FORM_BITS))
+function subtreesOfType(subtrees: readonly DerElement[], tag: number): Uint8Array[] {
+  return subtrees.filter((each) => (each.tag & NAME_TYPE_BITS) === (tag & NAME_TYPE_BITS))
     .map(({ content }) => content);
 }
 
 /** A type of name, DNS or IP, for which name constraints can be evaluated. */
-interface Form {
+interface NameType {
   readonly tag: number;
   isValid(name: Uint8Array): boolean;
   /** Whether every host that the name stands for is in the subtree. */
   isWithin(name: Uint8Array, base: Uint8Array): boolean;
   /** Whether any host that the name stands for may be in the subtree. */
-  touches(name: Uint8Array, base: Uint8Array): boolean;
+  mayOverlap(name: Uint8Array, base: Uint8Array): boolean;
 }
 
 function isInDomain(name: Uint8Array, base: Uint8Array): boolean {
@@ -96,21 +96,22 @@ function addressOf(bytes: Uint8Array): string {
 const DNS = 0x82;
 const DIRECTORY = 0xa4;
 const IP = 0x87;
-const FORM_BITS = 0x1f;
+const NAME_TYPE_BITS = 0x1f;
 
-const FORMS: ReadonlyMap<number, Form> = new Map([
-  [DNS & FORM_BITS, {
+const NAME_TYPES: ReadonlyMap<number, NameType> = new Map([
+  [DNS & NAME_TYPE_BITS, {
     tag: DNS,
     isValid: (name) => name.length <= 253 && dnsOf(name).split(".").every((label) => label !== ""),
     isWithin: isInDomain,
-    touches: (name, base) =>
+    mayOverlap: (name, base) =>
       isInDomain(name, base) || dnsOf(name) === dnsOf(base).replace(/^[^.]+/, "*"),
   }],
-  [IP & FORM_BITS, {
+  [IP & NAME_TYPE_BITS, {
     tag: IP,
     isValid: ({ length }) => length === 4 || length === 16,
     isWithin: isInNetwork,
-    touches: (name, base) => isInNetwork(name, base) || (base.length !== 8 && base.length !== 32),
+    mayOverlap: (name, base) =>
+      isInNetwork(name, base) || (base.length !== 8 && base.length !== 32),
   }],
 ]);
 

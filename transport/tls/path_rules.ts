@@ -2,7 +2,7 @@
 // to the configured CA at its end, too.
 
 import { type Certificate, isSelfIssued } from "./certificate.ts";
-import { allowsNames, hostsOf, namesHost } from "./names.ts";
+import { hostsOf, isValidForHost, nameConstraintsAllow } from "./names.ts";
 
 /**
  * A certificate chain: the peer's certificate, then its issuers up to a configured CA. The peer's
@@ -19,7 +19,7 @@ export type Role =
   | { readonly kind: "server"; readonly host: string | null };
 
 /** Returns the reason why a peer's own certificate is unacceptable whoever issued it, or null. */
-export function faultOfForm({ version, hasUniqueIds }: Certificate): string | null {
+export function faultOfFormat({ version, hasUniqueIds }: Certificate): string | null {
   // The runtime cannot parse such a certificate, and then does not check that the peer owns its
   // key.
   if (version !== 3) return `The certificate is X.509 version ${version}; issue one of version 3`;
@@ -61,7 +61,7 @@ export const IS_AUTHORITY = "It is a CA certificate; issue one with basicConstra
 function faultOfIssuers([leaf, ...issuers]: Path): string | null {
   for (const [at, issuer] of issuers.entries()) {
     const name = `"${issuer.subject.text}"`;
-    if (!(issuer.isAuthority ?? (at === issuers.length - 1 && isOldAuthority(issuer)))) {
+    if (!(issuer.isAuthority ?? (at === issuers.length - 1 && isLegacyAuthority(issuer)))) {
       return `Its issuer ${name} is not a CA`;
     }
     if (!allowsKey(issuer, KEY_CERT_SIGN)) {
@@ -78,7 +78,7 @@ function faultOfIssuers([leaf, ...issuers]: Path): string | null {
  * Whether a configured certificate without basic constraints still counts as a CA, by the same rule
  * as in OpenSSL.
  */
-function isOldAuthority(certificate: Certificate): boolean {
+function isLegacyAuthority(certificate: Certificate): boolean {
   return certificate.version === 1 ? isSelfIssued(certificate) : certificate.keyUsage !== null;
 }
 
@@ -100,14 +100,14 @@ function faultOfHost(leaf: Certificate, role: Role): string | null {
   if (role.kind === "client") return null;
   const hosts = hostsOf(leaf);
   if (hosts.length === 0) return "It has no host among its subject alternative names";
-  if (role.host === null || namesHost(leaf, role.host)) return null;
+  if (role.host === null || isValidForHost(leaf, role.host)) return null;
   return `It is for ${hosts.slice(0, 20).join(", ")}, but the URL has ${role.host}`;
 }
 
 function faultOfConstraints(path: Path): string | null {
   const strict = path.find((authority, at) =>
     path.slice(0, at).some((each) =>
-      (each === path[0] || !isSelfIssued(each)) && !allowsNames(authority, each)
+      (each === path[0] || !isSelfIssued(each)) && !nameConstraintsAllow(authority, each)
     )
   );
   return strict === undefined

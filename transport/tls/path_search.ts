@@ -19,7 +19,7 @@ export class PathSearch {
   readonly #signatures = new Map<Certificate, Map<Certificate, SignatureResult>>();
   #stepCount = 0;
   #signatureCount = 0;
-  #isCut = false;
+  #hasHitLimit = false;
   #isUnsupported = false;
   /** The longest partial chain that did not end at a configured CA, for the error message. */
   #deadEnd: readonly Certificate[] = [];
@@ -47,7 +47,7 @@ export class PathSearch {
       if (start.some(({ id }) => id === issuer.id)) continue;
       const { lengthMax, stepsMax } = SEARCH_LIMITS;
       if (start.length >= lengthMax || ++this.#stepCount > stepsMax) {
-        this.#isCut = true;
+        this.#hasHitLimit = true;
         return;
       }
       yield* this.paths([...start, issuer]);
@@ -56,7 +56,7 @@ export class PathSearch {
 
   /** Returns the reason why there was no path. */
   explain(): string {
-    if (this.#isCut) {
+    if (this.#hasHitLimit) {
       return "Its chain is too long, or has too many certificates with the same subject";
     }
     if (this.#isUnsupported) {
@@ -95,7 +95,7 @@ export class PathSearch {
     this.#signatures.set(subject, known);
     if (!known.has(issuer)) {
       if (this.#signatureCount >= SEARCH_LIMITS.signaturesMax) {
-        this.#isCut = true;
+        this.#hasHitLimit = true;
         return false;
       }
       this.#signatureCount++;

@@ -3,7 +3,7 @@
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 
 /** The private `_handle` of a `TLSSocket` in Deno, which exposes the peer's raw certificates. */
-interface Handled {
+interface SocketWithHandle {
   readonly _handle?: {
     getPeerCertificateChain?(): { readonly certificates: readonly Uint8Array[] } | null;
   } | null;
@@ -16,7 +16,7 @@ interface Handled {
  * connection, throws for a malformed extra certificate, and never returns if two CAs certify each other.
  */
 export function peerChainOf(socket: TLSSocket): readonly Uint8Array[] {
-  const handle = (socket as Handled)._handle;
+  const handle = (socket as SocketWithHandle)._handle;
   if (handle?.getPeerCertificateChain !== undefined) {
     return handle.getPeerCertificateChain()?.certificates ?? [];
   }

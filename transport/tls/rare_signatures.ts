@@ -6,7 +6,7 @@ import { sha256, sha384, sha512 } from "@noble/hashes/sha2.js";
 import { mgf1, PKCS1_SHA256, PKCS1_SHA384, PKCS1_SHA512, PSS } from "micro-rsa-dsa-dh/rsa.js";
 
 /** A signature, with the signed bytes and the parameters of its algorithm. */
-export interface Signed {
+export interface SignedMessage {
   readonly hash: "sha256" | "sha384" | "sha512";
   /** The size of the salt of RSA-PSS; null for every other algorithm. */
   readonly saltBytes: number | null;
@@ -15,7 +15,7 @@ export interface Signed {
 }
 
 /** Verifies an ECDSA signature with SHA-256 against a P-521 public key. */
-export function verifyP521(point: Uint8Array, { signed, signature }: Signed): boolean {
+export function verifyP521(point: Uint8Array, { signed, signature }: SignedMessage): boolean {
   return p521.verify(signature, sha256(signed), point, {
     prehash: false,
     lowS: false,
@@ -26,7 +26,7 @@ export function verifyP521(point: Uint8Array, { signed, signature }: Signed): bo
 /** Verifies an RSA signature against the public key with modulus `n` and exponent `e`. */
 export function verifyRsa(
   key: { readonly n: bigint; readonly e: bigint },
-  { hash, saltBytes, signed, signature }: Signed,
+  { hash, saltBytes, signed, signature }: SignedMessage,
 ): boolean {
   const digest = { sha256, sha384, sha512 }[hash];
   const scheme = saltBytes === null

@@ -5,8 +5,8 @@ import { Buffer } from "node:buffer";
 import { constants, createPublicKey, verify } from "node:crypto";
 import { invariant } from "@raftkv/core";
 import type { Certificate } from "./certificate.ts";
-import { contentOf, DerReader, fieldsOf, naturalOf, TAG } from "./der.ts";
-import type { Signed } from "./rare_signatures.ts";
+import { contentOf, DerReader, fieldsOf, parseUnsignedInteger, TAG } from "./der.ts";
+import type { SignedMessage } from "./rare_signatures.ts";
 
 /** The result of a verification. `unsupported` is for a weak or unknown algorithm or key. */
 export type SignatureResult = "verified" | "wrong" | "unsupported";
@@ -36,7 +36,7 @@ export function verifySignature(subject: Certificate, issuer: Certificate): Sign
 
 type Family = "rsa" | "ecdsa" | "ed25519";
 
-interface Scheme extends Pick<Signed, "hash" | "saltBytes"> {
+interface Scheme extends Pick<SignedMessage, "hash" | "saltBytes"> {
   readonly family: Family;
 }
 
@@ -50,7 +50,7 @@ interface Key {
   readonly large?: { readonly n: bigint; readonly e: bigint };
 }
 
-function isSignedBy({ family, encoded, p521, large }: Key, what: Signed): boolean {
+function isSignedBy({ family, encoded, p521, large }: Key, what: SignedMessage): boolean {
   const { hash, saltBytes, signed, signature } = what;
   if (large !== undefined || (p521 !== undefined && hash === "sha256")) {
     invariant(rare !== undefined, "the libraries are loaded before the first check");
@@ -77,7 +77,7 @@ function schemeOf(algorithm: Uint8Array): Scheme | null {
   const parameters = fieldsOf(fields.next().encoded);
   const [digest, _mask, salt] = [0xa0, 0xa1, 0xa2].map((tag) => parameters.optional(tag));
   const hash = digest && HASHES.get(fieldsOf(digest).next(TAG.oid).content.toHex());
-  const saltBytes = salt ? Number(naturalOf(contentOf(salt, TAG.integer))) : 20;
+  const saltBytes = salt ? Number(parseUnsignedInteger(contentOf(salt, TAG.integer))) : 20;
   return hash && saltBytes <= RSA_BITS.max / 8 ? { family: "rsa", hash, saltBytes } : null;
 }
 
@@ -91,7 +91,9 @@ function keyOf(encoded: Uint8Array): Key | null {
   if (id === EC_KEY && curve === P521) return { family: "ecdsa", encoded, p521: bytes };
   if (id === EC_KEY && (curve === P256 || curve === P384)) return { family: "ecdsa", encoded };
   if (id !== RSA_KEY && id !== RSA_PSS) return null;
-  const [n = 0n, e = 0n] = fieldsOf(bytes).rest(TAG.integer).map((each) => naturalOf(each.content));
+  const [n = 0n, e = 0n] = fieldsOf(bytes).rest(TAG.integer).map((each) =>
+    parseUnsignedInteger(each.content)
+  );
   const bits = n.toString(2).length;
   if (bits < RSA_BITS.min || bits > RSA_BITS.max || e < 3n || e >= 2n ** 33n) return null;
   return { family: "rsa", encoded, ...bits > RSA_BITS.runtimeMax ? { large: { n, e } } : {} };
@@ -107,7 +109,7 @@ const P256 = "2a8648ce3d030107";
 const P384 = "2b81040022";
 const P521 = "2b81040023";
 
-const SCHEMES = new Map<string, readonly [Family, Signed["hash"]]>([
+const SCHEMES = new Map<string, readonly [Family, SignedMessage["hash"]]>([
   ["2a864886f70d01010b", ["rsa", "sha256"]],
   ["2a864886f70d01010c", ["rsa", "sha384"]],
   ["2a864886f70d01010d", ["rsa", "sha512"]],
@@ -117,7 +119,7 @@ const SCHEMES = new Map<string, readonly [Family, Signed["hash"]]>([
   [ED25519, ["ed25519", "sha512"]],
 ]);
 
-const HASHES = new Map<string, Signed["hash"]>([
+const HASHES = new Map<string, SignedMessage["hash"]>([
   ["608648016503040201", "sha256"],
   ["608648016503040202", "sha384"],
   ["608648016503040203", "sha512"],

@@ -17,7 +17,7 @@
 import { createHash } from "node:crypto";
 import { type Certificate, decodePem, parseCertificate } from "./certificate.ts";
 import { hostsOf } from "./names.ts";
-import { faultOfForm, faultOfPath, type Path, type Role } from "./path_rules.ts";
+import { faultOfFormat, faultOfPath, type Path, type Role } from "./path_rules.ts";
 import { PathSearch } from "./path_search.ts";
 
 /** The result of verifying a peer's certificates. */
@@ -42,7 +42,7 @@ export interface Shown {
 export const DECISIONS_MAX = 4_096;
 
 /** A cached decision, and the period in which all certificates of its chain are valid. */
-interface Remembered {
+interface CachedDecision {
   readonly decision: TrustDecision;
   readonly startsMs: number;
   readonly expiresMs: number;
@@ -58,7 +58,7 @@ export class Trust {
    * An LRU cache of accepted chains, keyed by a hash of role and chain. Refused chains are not
    * cached.
    */
-  readonly #accepted = new Map<string, Remembered>();
+  readonly #accepted = new Map<string, CachedDecision>();
   #signatureCount = 0;
 
   /**
@@ -80,13 +80,13 @@ export class Trust {
    */
   judge({ chain, role }: Shown, nowMs: number): TrustDecision {
     try {
-      return this.#judge(chain(), role, nowMs);
+      return this.#verify(chain(), role, nowMs);
     } catch (error) {
       return { kind: "refused", reason: `The certificate check threw an error: ${error}` };
     }
   }
 
-  #judge(chain: readonly Uint8Array[], role: Role, nowMs: number): TrustDecision {
+  #verify(chain: readonly Uint8Array[], role: Role, nowMs: number): TrustDecision {
     if (chain.length === 0) {
       return { kind: "refused", reason: "Send a certificate of X.509 version 3" };
     }
@@ -114,7 +114,7 @@ export class Trust {
   #findPath([own, ...sent]: readonly Uint8Array[], role: Role, nowMs: number): Path | string {
     const leaf = parseCertificate(own!);
     if (leaf === null) return "It is not well-formed DER";
-    let fault = faultOfForm(leaf);
+    let fault = faultOfFormat(leaf);
     if (fault !== null) return fault;
     const search = new PathSearch(this.#configured, parseAll(sent));
     try {

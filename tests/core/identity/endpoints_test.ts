@@ -4,9 +4,9 @@ import {
   decodeAcceptedStore,
   encodeAcceptedStore,
   groupByStore,
+  type NodeStoreReport,
   type StoreIdentity,
   successorOf,
-  type Witness,
 } from "@raftkv/core/identity/internal";
 
 const OWN = { clusterId: "c", storeId: "own" };
@@ -14,11 +14,15 @@ const ANEW = { clusterId: "c", storeId: "anew" };
 const RESTORED = { clusterId: "d", storeId: "restored" };
 const NO_ID = { clusterId: "c" };
 
-const serving = (store: StoreIdentity): Witness => ({ store, wasMember: true, lacksQuorum: false });
+const serving = (store: StoreIdentity): NodeStoreReport => ({
+  store,
+  wasMember: true,
+  lacksQuorum: false,
+});
 const LEFT_OVER = { ...serving(OWN), lacksQuorum: true };
 
 Deno.test("successorOf picks a new store only if it has clearly replaced the client's current one", () => {
-  const table: readonly [string, Witness[], StoreIdentity | null][] = [
+  const table: readonly [string, NodeStoreReport[], StoreIdentity | null][] = [
     ["an outage", [], null],
     ["a new start of all", [serving(ANEW)], ANEW],
     ["a new start of most", [serving(ANEW), serving(ANEW), LEFT_OVER], ANEW],

@@ -43,7 +43,7 @@ function own(logged: string, fields: Partial<OwnMembership> = {}): OwnMembership
     self: members("n1=A")[0]!,
     configuration,
     index: 10,
-    isDamaged: false,
+    hasCorruption: false,
     ...fields,
   };
 }
@@ -89,9 +89,9 @@ Deno.test("compareStores decides by cluster id, then store id, then the members'
 });
 
 Deno.test("a member list without its directory makes an empty node exit, but not a node with a damaged log", () => {
-  const standings = (isDamaged: boolean) =>
+  const standings = (hasCorruption: boolean) =>
     ["n2=B", "n1=X n2=B", "n1=A n2=B"].map((text) =>
-      standingIn(list(text), own("n1 n2", { storeId: null, index: 0, isDamaged }))
+      standingIn(list(text), own("n1 n2", { storeId: null, index: 0, hasCorruption }))
     );
   assertEquals(standings(false), ["exit removed", "exit other_directory", "member"]);
   assertEquals(standings(true), ["no_proof", "no_proof", "member"]);
@@ -149,7 +149,12 @@ Deno.test("a wiped founder is fenced only if it is a sole voter and peers know i
     "old disks of its own store": [own("n1=A"), { ...grown, index: 5 }, false],
   } as const;
   for (const [name, [node, shown, yields]] of Object.entries(cases)) {
-    const { action } = judge({ kind: "rival_list", own: node, witness: N2, list: shown });
+    const { action } = judge({
+      kind: "conflicting_membership",
+      own: node,
+      witness: N2,
+      list: shown,
+    });
     assertEquals(action, yields ? "fence" : "continue", name);
   }
 });
@@ -168,14 +173,14 @@ Deno.test("a node exits with url_in_use only if the process at its URL has the s
 Deno.test("a starting node that has just joined exits only if the member list shows it was removed", () => {
   const joined = own("n1", { storeId: null, index: 0, configuration: configurationOf([]) });
   const verdicts = ["n2=B", "n1=X n2=B", "n1 n2=B"]
-    .map((text) => verdictOn({ kind: "first_list", own: joined, list: list(text) }));
+    .map((text) => verdictOn({ kind: "member_list_at_start", own: joined, list: list(text) }));
   assertEquals(verdicts, ["exit removed", "no_proof", "member"]);
 });
 
 Deno.test("a node is fenced if a listed member that it has never met holds another cluster's data", () => {
   const verdictOf = (logged: string, clusterId: string) => {
     const own = { clusterId: "c", nodeId: N1, members: members(logged) };
-    return verdictOn({ kind: "kept_data", own, member: N2, clusterId });
+    return verdictOn({ kind: "member_cannot_start", own, member: N2, clusterId });
   };
   assertEquals(verdictOf("n1=A n2", "d"), "fence other_cluster");
   assertEquals(verdictOf("n1=A n2", "c"), "no_proof");
@@ -198,7 +203,7 @@ Deno.test("a node that ran alone exits once the cluster in its settings exists, 
     const surveys = [{ member: listed.members[1]!, answer: { ...listed, nodeId: N2, index } }];
     return verdictOn({ kind: "listed_cluster", own, surveys });
   };
-  assertEquals(verdictOf(alone, 0), "doubt");
+  assertEquals(verdictOf(alone, 0), "needs_confirmation");
   assertEquals(verdictOf(alone, 1), "exit listed_cluster_exists");
   assertEquals(verdictOf({ ...alone, snapshotIndex: RESTORED_INDEX_MIN }, 1), "no_proof");
   assertEquals(verdictOf({ ...alone, members: members("n1=A n3=C") }, 1), "no_proof");

@@ -79,7 +79,7 @@ Deno.test("a request that leaves the queue makes room for another", () => {
     ({ queue, flush }) => {
       for (let window = 0; window < 16; window++) {
         flush(FOLLOWER);
-        queue.onSkipped(1 as Term);
+        queue.onSnapshotInstalled(1 as Term);
         queue.onPeerDown(n2);
       }
     },

@@ -86,37 +86,37 @@ Deno.test("a snapshot that hit a full disk is retried at once, then when the sta
     assertEquals([policy.isDue(NOTHING, at(0)), policy.isShortOfRoom], [isDueAgain, true]);
   }
   assertEquals(policy.isDue(NOTHING, at(9_999)), false);
-  assertEquals([policy.needsLessState(0), policy.isDue(NOTHING, at(10_000))], [true, true]);
+  assertEquals([policy.mustShrinkState(0), policy.isDue(NOTHING, at(10_000))], [true, true]);
   machine.sizeBytes = 40;
   assertEquals(policy.isDue(NOTHING, at(0)), true);
   machine.sizeBytes = 50;
   assertEquals(see(policy, 3).isDue(NOTHING, at(0)), true);
   policy.onBegin();
   policy.onSaved(snapshot([12, 1], 50));
-  assertEquals([policy.needsLessState(0), policy.isShortOfRoom], [false, false]);
+  assertEquals([policy.mustShrinkState(0), policy.isShortOfRoom], [false, false]);
 });
 
 Deno.test("a snapshot that hit a full disk is retried as soon as disk space is available", () => {
   const { policy } = measuring(100, 50);
-  see(policy, 3).onRoom(true, 0);
+  see(policy, 3).onDiskSpaceChanged(true, 0);
   for (let attempt = 0; attempt < 2; attempt++) {
     policy.onBegin();
     policy.onFailed(0);
   }
   assertEquals(policy.isDue(NOTHING, at(9)), false);
-  policy.onRoom(false, 9);
+  policy.onDiskSpaceChanged(false, 9);
   assertEquals(policy.isDue(NOTHING, at(9)), true);
 });
 
 Deno.test("when disk space is low, a snapshot is due as soon as it would free more space than it uses", () => {
   const { machine, policy } = measuring(1_000, 400);
-  see(policy, 2).onRoom(true, 0);
-  assertEquals([policy.isDue(NOTHING, at(0)), policy.needsLessState(2_001)], [false, true]);
+  see(policy, 2).onDiskSpaceChanged(true, 0);
+  assertEquals([policy.isDue(NOTHING, at(0)), policy.mustShrinkState(2_001)], [false, true]);
   machine.sizeBytes = 300;
   assertEquals(policy.isDue(NOTHING, at(0)), true);
   machine.sizeBytes = 400;
   assertEquals(see(policy, 2).isDue(NOTHING, at(0)), true);
-  policy.onRoom(false, 9);
+  policy.onDiskSpaceChanged(false, 9);
   assertEquals(policy.isDue(NOTHING, at(9)), false);
 });
 

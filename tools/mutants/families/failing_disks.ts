@@ -161,7 +161,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 8",
     bug: "a copy of a member runs beside it for ever, and both count as one voter",
-    file: "transport/runs.ts",
+    file: "transport/duplicate_process_detector.ts",
     anchor: '    if (run === this.#barred) return "runs_twice";\n',
     replacement: "",
     killer: { harness: "sim", seeds: 30, rules: ["I36"] },

@@ -8,8 +8,8 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 200",
     bug: "a node links only with members that its log names, so a majority elects no leader",
-    file: "server/membership/introductions.ts",
-    anchor: "if (!isBehind(replica, position) || !continuesMembership(peer, this.#own)) return;",
+    file: "server/membership/peer_discovery.ts",
+    anchor: "if (!isBehind(replica, position) || !mayAdoptMemberList(peer, this.#own)) return;",
     replacement: 'if (id !== "") return;',
     killer: nodeSeeds(["I38"], { only: ["replace", "outage"], plan: ["3 nodes"] }),
   },
@@ -71,7 +71,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 205",
     bug: "a copy of a member takes over its open link, and acknowledges entries for it",
-    file: "transport/runs.ts",
+    file: "transport/duplicate_process_detector.ts",
     anchor: "this.#current !== null && this.#link.isUp",
     replacement: "false",
     killer: nodeSeeds(["I44", "I56", "I61"], { only: ["clone"], plan: ["3 nodes"] }),
@@ -346,7 +346,7 @@ export const NODES: readonly Mutant[] = [
     row: "own 337",
     bug: "a removed member stops asking a member that has admitted it",
     file: "server/membership/removal_check.ts",
-    anchor: " || doubtedIds.includes(id)",
+    anchor: " || unconfirmedIds.includes(id)",
     replacement: "",
     killer: {
       harness: "test",

@@ -170,7 +170,7 @@ export const SLOWNESS: readonly Mutant[] = [
     row: "own 365",
     bug: "a dial of a frozen server keeps its socket",
     file: "transport/tls/connect.ts",
-    anchor: "    await awaitGreeting(address, signal);\n",
+    anchor: "    await probeHandshake(address, signal);\n",
     replacement: "",
     killer: {
       harness: "test",

@@ -11,7 +11,7 @@ import type { LinkContext, PeerLink } from "./peer_link.ts";
  * Tracks the processes that have dialed with one peer's id, and refuses the later one if two are
  * running at once.
  */
-export class Runs {
+export class DuplicateProcessDetector {
   readonly #link: PeerLink;
   readonly #context: Pick<LinkContext, "timers" | "limits">;
   #current: string | null = null;
@@ -36,12 +36,15 @@ export class Runs {
    *
    * @param run The id of the process; null if its release sends none.
    */
-  objectionTo(run: string | null): Refusal | null {
+  rejectionReason(run: string | null): Refusal | null {
     if (run === null || run === this.#current || this.#former.includes(run)) return null;
     if (run === this.#barred) return "runs_twice";
     if (this.#current !== null && this.#link.isUp) {
       const { timers, limits } = this.#context;
-      const cancel = timers.setTimer(REDIALS * limits.delayMsMax, () => this.stopWaiting());
+      const cancel = timers.setTimer(
+        REDIAL_DELAYS_TO_WAIT * limits.delayMsMax,
+        () => this.stopWaiting(),
+      );
       this.#waiting = { run, cancel };
       this.#link.reconnect("Another process has the peer's id");
     }
@@ -59,7 +62,7 @@ export class Runs {
       this.#barred = this.#current;
       this.#former = this.#former.filter((each) => each !== run);
     } else if (this.#current !== null) {
-      this.#former = [...this.#former, this.#current].slice(-FORMER_MAX);
+      this.#former = [...this.#former, this.#current].slice(-FORMER_PROCESSES_MAX);
     }
     this.#current = run;
     this.stopWaiting();
@@ -73,7 +76,7 @@ export class Runs {
 }
 
 /** The most earlier processes to remember. One that is still running reconnects within seconds. */
-const FORMER_MAX = 8;
+const FORMER_PROCESSES_MAX = 8;
 
 /** A new process is held back for this many times the longest delay between two dial attempts. */
-const REDIALS = 5;
+const REDIAL_DELAYS_TO_WAIT = 5;

@@ -31,7 +31,7 @@ import { type Handshake, type HandshakeIo, HandshakeSession } from "./handshake_
 import type { Transcript } from "./proof.ts";
 
 /** What a node tells another about itself in peer discovery. */
-export interface Introduction {
+export interface DiscoveryMessage {
   /** A configuration from the sender's log. */
   readonly configuration: Configuration;
   /** The last entry of the sender's log at which `configuration` applies. */
@@ -46,7 +46,7 @@ export interface Introduction {
  * The discovery message of a sender that has proven that it knows the cluster secret and the
  * cluster id.
  */
-export interface ProvenIntroduction extends Introduction {
+export interface AuthenticatedDiscoveryMessage extends DiscoveryMessage {
   /** The id of the sender. */
   readonly from: NodeId;
   /** The id of the sender's data directory; null if it has none. */
@@ -54,22 +54,22 @@ export interface ProvenIntroduction extends Introduction {
 }
 
 /** Supplies a node's own discovery message, and receives those of other nodes. */
-export interface IntroductionExchange {
+export interface DiscoveryHandler {
   /**
    * Whether the node has no data, and therefore responds under whatever cluster id the dialer has.
    * Default: false.
    */
   readonly acceptsAnyCluster?: boolean;
   /** The discovery message that the node currently sends. */
-  readonly introduction: Introduction;
+  readonly discoveryMessage: DiscoveryMessage;
   /** Receives the discovery message of another node. */
-  onIntroduction(introduction: ProvenIntroduction): void;
+  onDiscoveryMessage(discoveryMessage: AuthenticatedDiscoveryMessage): void;
 }
 
 /** Starts peer discovery on a dialed socket, with whichever node responds there. */
-export function dialIntroduction(
+export function dialDiscovery(
   self: Identity,
-  exchange: IntroductionExchange,
+  exchange: DiscoveryHandler,
   io: HandshakeIo,
 ): Handshake {
   const { clusterId, nodeId, versions, prover } = self;
@@ -77,7 +77,7 @@ export function dialIntroduction(
   const envelope = { versionMin: versions.min, versionMax: versions.max, clusterId, from: nodeId };
   const hello = {
     ...envelope,
-    to: ANYBODY,
+    to: ANY_RECIPIENT,
     nonce: freshNonce(self),
     incarnation: self.incarnation,
   };
@@ -93,7 +93,7 @@ export function dialIntroduction(
     session.expect("confirm", ({ roster }) => {
       finish(session, exchange, { sender: welcome, version, bytes: roster });
     });
-    const roster = encodeIntroduction(exchange.introduction);
+    const roster = encodeDiscoveryMessage(exchange.discoveryMessage);
     session.send({ ...envelope, to: peer, kind: "confirm", proof, roster });
   });
   session.send({ ...hello, kind: "introduce" });
@@ -101,9 +101,9 @@ export function dialIntroduction(
 }
 
 /** Starts the accepting side of peer discovery on a socket. */
-export function acceptIntroduction(
+export function acceptDiscovery(
   self: Identity,
-  exchange: IntroductionExchange,
+  exchange: DiscoveryHandler,
   io: HandshakeIo,
 ): Handshake {
   const { nodeId, versions, prover } = self;
@@ -128,7 +128,7 @@ export function acceptIntroduction(
     const proof = await prover.prove(transcript, "acceptor");
     session.expect("confirm", async (confirm) => {
       if (!await prover.verify(transcript, "dialer", confirm.proof)) return refuse("bad_proof");
-      const roster = encodeIntroduction(exchange.introduction);
+      const roster = encodeDiscoveryMessage(exchange.discoveryMessage);
       session.send({ ...envelope, kind: "confirm", roster });
       finish(session, exchange, { sender: hello, version, bytes: confirm.roster });
     });
@@ -138,7 +138,7 @@ export function acceptIntroduction(
 }
 
 /** The wildcard recipient id in the first frame, since another member may now own the dialed URL. */
-const ANYBODY = "*";
+const ANY_RECIPIENT = "*";
 
 function refusalOf({ clusterId, nodeId, versions }: Identity, peer: Greeting): Refusal | null {
   if (areTwoClusters(peer, { clusterId })) return "wrong_cluster";
@@ -157,7 +157,7 @@ function signedPartOf(hello: Greeting, welcome: Greeting): Transcript {
  */
 function finish(
   session: HandshakeSession,
-  exchange: IntroductionExchange,
+  exchange: DiscoveryHandler,
   { sender: { from, incarnation }, version, bytes = new Uint8Array() }: {
     readonly sender: HandshakeFrame;
     readonly version: number;
@@ -165,25 +165,25 @@ function finish(
   },
 ): void {
   if (session.isOver) return;
-  const introduction = parseIntroduction(bytes);
-  if (typeof introduction === "string") {
-    return session.end({ kind: "violated", reason: introduction });
+  const discoveryMessage = parseDiscoveryMessage(bytes);
+  if (typeof discoveryMessage === "string") {
+    return session.end({ kind: "violated", reason: discoveryMessage });
   }
-  exchange.onIntroduction({ ...introduction, from: from as NodeId, incarnation });
+  exchange.onDiscoveryMessage({ ...discoveryMessage, from: from as NodeId, incarnation });
   session.end({ kind: "done", peer: from, incarnation, version });
 }
 
-function encodeIntroduction(introduction: Introduction): Uint8Array {
+function encodeDiscoveryMessage(discoveryMessage: DiscoveryMessage): Uint8Array {
   const writer = new ByteWriter(512);
-  writeConfiguration(writer, introduction.configuration);
-  writeLogPosition(writer, introduction.position);
-  writer.text(introduction.url);
-  writer.list(introduction.memberUrls, (url) => writer.text(url));
+  writeConfiguration(writer, discoveryMessage.configuration);
+  writeLogPosition(writer, discoveryMessage.position);
+  writer.text(discoveryMessage.url);
+  writer.list(discoveryMessage.memberUrls, (url) => writer.text(url));
   return writer.finish();
 }
 
 /** Decodes a discovery message. Returns the reason as a string if the bytes are malformed. */
-function parseIntroduction(bytes: Uint8Array): Introduction | string {
+function parseDiscoveryMessage(bytes: Uint8Array): DiscoveryMessage | string {
   const reader = new ByteReader(bytes);
   try {
     const configuration = readConfiguration(reader);

@@ -2,12 +2,12 @@
 
 import { LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
-import { acceptIntroduction, dialIntroduction, type IntroductionExchange } from "./introduction.ts";
+import { acceptDiscovery, dialDiscovery, type DiscoveryHandler } from "./discovery_handshake.ts";
 import type { LinkContext } from "./peer_link.ts";
 import { peerUrlOf } from "./peer_socket.ts";
 
 /** A node's side of peer discovery, including the choice of the URLs to dial in each round. */
-export interface IntroductionRounds extends IntroductionExchange {
+export interface DiscoveryRounds extends DiscoveryHandler {
   /** The pause before each round, in milliseconds. */
   readonly pauseMs: number;
   /** Begins a round, and returns the base URLs to dial in it. */
@@ -28,9 +28,9 @@ export interface FoundNode {
  * Runs the rounds of peer discovery. It dials all URLs of a round at once, so that a silent one
  * delays no other.
  */
-export class Introducer {
+export class DiscoveryRunner {
   readonly #context: LinkContext;
-  readonly #rounds: IntroductionRounds;
+  readonly #rounds: DiscoveryRounds;
   readonly #onFound: (node: FoundNode) => void;
   /** For each URL with an attempt in progress, the function that aborts it. */
   readonly #attempts = new Map<string, () => void>();
@@ -38,7 +38,7 @@ export class Introducer {
 
   constructor(
     context: LinkContext,
-    rounds: IntroductionRounds,
+    rounds: DiscoveryRounds,
     onFound: (node: FoundNode) => void,
   ) {
     this.#context = context;
@@ -49,7 +49,7 @@ export class Introducer {
 
   /** Starts the accepting side of peer discovery on a socket. */
   accept(io: HandshakeIo): Handshake {
-    return acceptIntroduction(this.#context.self, this.#rounds, io);
+    return acceptDiscovery(this.#context.self, this.#rounds, io);
   }
 
   /** Ends the rounds and all attempts. */
@@ -103,7 +103,7 @@ export class Introducer {
       },
     };
     socket.listen({
-      onOpen: () => void (handshake = dialIntroduction(self, this.#rounds, io)),
+      onOpen: () => void (handshake = dialDiscovery(self, this.#rounds, io)),
       onMessage: (bytes) => handshake?.onFrame(bytes),
       onClose: forget,
     });

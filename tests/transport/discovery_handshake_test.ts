@@ -3,10 +3,10 @@
 import { assertEquals } from "@std/assert";
 import { configurationOf, type LogPosition, type NodeId } from "@raftkv/core/raft";
 import { MESH_LIMITS } from "@raftkv/transport";
-import type { IntroductionRounds, ProvenIntroduction } from "@raftkv/transport/internal";
+import type { AuthenticatedDiscoveryMessage, DiscoveryRounds } from "@raftkv/transport/internal";
 import { acceptHandshake, peerAuthenticatorOf, PROTOCOL_VERSIONS } from "@raftkv/transport/links";
 import { HANDSHAKE_BYTES } from "../../transport/handshake_frame.ts";
-import { dialIntroduction } from "../../transport/introduction.ts";
+import { dialDiscovery } from "../../transport/discovery_handshake.ts";
 import { A, B, closeAll } from "./linked_pair.ts";
 import { memberOf, nodeId, settle, VirtualNet, type VirtualNode } from "./virtual.ts";
 
@@ -14,15 +14,15 @@ const PAUSE_MS = 500;
 const C = nodeId("c");
 
 /** A node's part of the introductions, which keeps what it hears. */
-class Rounds implements IntroductionRounds {
+class Rounds implements DiscoveryRounds {
   readonly pauseMs = PAUSE_MS;
-  readonly heard: ProvenIntroduction[] = [];
-  readonly introduction;
+  readonly heard: AuthenticatedDiscoveryMessage[] = [];
+  readonly discoveryMessage;
   readonly #urls: readonly string[];
 
   constructor(id: NodeId, urls: readonly string[] = []) {
     this.#urls = urls;
-    this.introduction = {
+    this.discoveryMessage = {
       configuration: configurationOf([memberOf(id), memberOf(C)]),
       position: { index: 7, term: 2 } as LogPosition,
       url: memberOf(id).url,
@@ -34,13 +34,13 @@ class Rounds implements IntroductionRounds {
     return this.#urls;
   }
 
-  onIntroduction(introduction: ProvenIntroduction): void {
-    this.heard.push(introduction);
+  onDiscoveryMessage(discoveryMessage: AuthenticatedDiscoveryMessage): void {
+    this.heard.push(discoveryMessage);
   }
 }
 
 function introduce({ mesh }: VirtualNode, rounds: Rounds): Rounds {
-  mesh.startIntroductions(rounds);
+  mesh.startDiscovery(rounds);
   return rounds;
 }
 
@@ -53,8 +53,8 @@ Deno.test("two nodes that are not peers exchange introductions (URL and membersh
   const atA = introduce(a, new Rounds(A));
   const atB = introduce(b, new Rounds(B, [memberOf(A).url]));
   await net.timers.advance(PAUSE_MS);
-  assertEquals(atA.heard, [{ ...atB.introduction, from: B, incarnation: second }]);
-  assertEquals(atB.heard, [{ ...atA.introduction, from: A, incarnation: first }]);
+  assertEquals(atA.heard, [{ ...atB.discoveryMessage, from: B, incarnation: second }]);
+  assertEquals(atB.heard, [{ ...atA.discoveryMessage, from: A, incarnation: first }]);
   assertEquals([a.log.changes, b.log.changes], [[], []]);
   assertEquals(net.dials.map(({ near, far }) => near.isClosed && far.isClosed), [true]);
   await closeAll(net, a, b);
@@ -102,7 +102,7 @@ async function converse(secret: string, alter = (bytes: Uint8Array) => bytes) {
   const [atA, atB] = [introduce(a, new Rounds(A)), new Rounds(B)];
   const socket = net.dialRaw(A);
   const io = { send: (bytes: Uint8Array) => socket.send(alter(bytes)), onEnd: () => {} };
-  const dialer = dialIntroduction(credulous(secret), atB, io);
+  const dialer = dialDiscovery(credulous(secret), atB, io);
   socket.listen({
     onOpen: () => {},
     onMessage: (bytes) => dialer.onFrame(bytes),
@@ -136,7 +136,7 @@ Deno.test("an introduction's proof cannot be reused in a hello to open a link", 
   });
   // The step becomes a hello, and its receiver "a".
   const asHello = (bytes: Uint8Array) => bytes[4] === 6 ? bytes.with(4, 1).with(139, 0x61) : bytes;
-  const dialer = dialIntroduction(credulous("s"), new Rounds(B), {
+  const dialer = dialDiscovery(credulous("s"), new Rounds(B), {
     send: (bytes) => queueMicrotask(() => acceptor.onFrame(asHello(bytes))),
     onEnd: () => {},
   });

@@ -16,8 +16,8 @@ import {
   type StoredEntry,
 } from "@raftkv/core/raft";
 import { Replica } from "@raftkv/core/replica";
-import type { ProvenIntroduction } from "@raftkv/transport/internal";
-import { Introductions } from "../../../server/membership/introductions.ts";
+import type { AuthenticatedDiscoveryMessage } from "@raftkv/transport/internal";
+import { PeerDiscovery } from "../../../server/membership/peer_discovery.ts";
 import { PeerConnections } from "../../../server/membership/peer_connections.ts";
 import { position, snapshot } from "../../support/harness/raft_messages.ts";
 import { ManualClock } from "../../support/host.ts";
@@ -51,7 +51,7 @@ const NOW = { monotonicMs: 0, wallMs: 0 };
 
 /** A node that has started on a log, and has no link. */
 class Started implements Disposable {
-  readonly introductions: Introductions;
+  readonly introductions: PeerDiscovery;
   readonly up = new Set<string>();
   readonly #replica: Replica<unknown>;
   readonly #connections: PeerConnections;
@@ -89,7 +89,7 @@ class Started implements Disposable {
       onDropped: () => {},
     });
     connections.update();
-    this.introductions = new Introductions({
+    this.introductions = new PeerDiscovery({
       ...shared,
       clusterId: "c",
       incarnation: directoryOf(id),
@@ -101,9 +101,9 @@ class Started implements Disposable {
   }
 
   /** The introduction of the node, as another receives it. */
-  get shown(): ProvenIntroduction {
+  get shown(): AuthenticatedDiscoveryMessage {
     const { id } = this.#replica;
-    return { ...this.introductions.introduction, from: id, incarnation: directoryOf(id) };
+    return { ...this.introductions.discoveryMessage, from: id, incarnation: directoryOf(id) };
   }
 
   /** Returns the peers of the transport, once the links to dropped ones have ended. */
@@ -113,8 +113,8 @@ class Started implements Disposable {
   }
 
   /** Hands the node an introduction, and returns whether the sender is its peer afterwards. */
-  admits(sender: ProvenIntroduction): boolean {
-    this.introductions.onIntroduction(sender);
+  admits(sender: AuthenticatedDiscoveryMessage): boolean {
+    this.introductions.onDiscoveryMessage(sender);
     return this.peers().some(({ id }) => id === sender.from);
   }
 
@@ -141,7 +141,11 @@ class Started implements Disposable {
   }
 }
 
-function shownBy(id: string, members: string, at: readonly [number, number]): ProvenIntroduction {
+function shownBy(
+  id: string,
+  members: string,
+  at: readonly [number, number],
+): AuthenticatedDiscoveryMessage {
   return {
     from: id as NodeId,
     incarnation: directoryOf(id),

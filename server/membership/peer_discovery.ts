@@ -8,11 +8,11 @@
 
 import type { Transport } from "@raftkv/core";
 import {
-  areTwoStores,
-  continuesMembership,
+  belongToDifferentStores,
+  mayAdoptMemberList,
   memberIn,
-  type NodeView,
-  rosterOf,
+  memberListOf,
+  type NodeMembership,
 } from "@raftkv/core/identity/internal";
 import {
   indexBefore,
@@ -28,14 +28,14 @@ import {
 import type { Replica } from "@raftkv/core/replica";
 import { MESH_LIMITS } from "@raftkv/transport";
 import type {
-  Introduction,
-  IntroductionRounds,
-  ProvenIntroduction,
+  AuthenticatedDiscoveryMessage,
+  DiscoveryMessage,
+  DiscoveryRounds,
 } from "@raftkv/transport/internal";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
 import type { PeerConnections } from "./peer_connections.ts";
 
-export interface IntroductionsOptions {
+export interface PeerDiscoveryOptions {
   readonly clusterId: string;
   /** Identifies the node's data directory; undefined without one. */
   readonly incarnation: string | undefined;
@@ -48,7 +48,7 @@ export interface IntroductionsOptions {
   /** URLs of nodes that may know the members. */
   readonly urls: readonly string[];
   /** Called with each discovery message, even one from another store. */
-  readonly onHeard: (sender: ProvenIntroduction) => void;
+  readonly onHeard: (sender: AuthenticatedDiscoveryMessage) => void;
 }
 
 /**
@@ -69,29 +69,29 @@ interface AdmittedPeer {
  * each peer that it has no link with. Without a leader, it contacts every URL that it knows or has
  * just heard of, so that two members that have both moved find each other through a third.
  */
-export class Introductions implements IntroductionRounds {
+export class PeerDiscovery implements DiscoveryRounds {
   readonly pauseMs: number;
-  readonly #options: IntroductionsOptions;
+  readonly #options: PeerDiscoveryOptions;
   /** The peers that were admitted for their newer configuration, the most recently heard one last. */
   readonly #admitted = new Map<NodeId, AdmittedPeer>();
   /** The URLs that other nodes have sent since the last round. They are dialed, but not passed on. */
   #heardUrls = new Set<string>();
 
-  constructor(options: IntroductionsOptions) {
+  constructor(options: PeerDiscoveryOptions) {
     this.#options = options;
-    this.pauseMs = introductionPauseMs(options.timing);
+    this.pauseMs = discoveryPauseMs(options.timing);
   }
 
-  get introduction(): Introduction {
+  get discoveryMessage(): DiscoveryMessage {
     const { replica, url } = this.#options;
-    return { ...shownConfigurationOf(replica), url, memberUrls: this.#knownUrls() };
+    return { ...announcedConfigurationOf(replica), url, memberUrls: this.#knownUrls() };
   }
 
   nextRound(): Iterable<string> {
     const { connections, transport, url } = this.#options;
-    this.#dropPassed();
+    this.#dropOutdatedAdmissions();
     const urls = new Set(
-      this.#isSearching
+      this.#isSearchingForLeader
         ? [...this.#knownUrls(), ...this.#heardUrls]
         : connections.peers.filter(({ id }) => !transport.isUp(id))
           .flatMap(({ url, otherUrls = [] }) => [url, ...otherUrls]),
@@ -101,19 +101,19 @@ export class Introductions implements IntroductionRounds {
     return urls;
   }
 
-  onIntroduction(sender: ProvenIntroduction): void {
+  onDiscoveryMessage(sender: AuthenticatedDiscoveryMessage): void {
     const { from: id, incarnation, position, configuration: { members } } = sender;
     if (parseNodeId(id) === null) return;
     this.#options.onHeard(sender);
     const { clusterId, replica } = this.#options;
     const directory = incarnation === null ? {} : { incarnation };
     const peer = { clusterId, self: { id, url: sender.url, ...directory }, members };
-    if (areTwoStores(rosterOf(this.#own), rosterOf(peer))) return;
+    if (belongToDifferentStores(memberListOf(this.#own), memberListOf(peer))) return;
     for (const url of sender.memberUrls) {
       if (this.#heardUrls.size < HEARD_URLS_MAX && isNodeUrl(url)) this.#heardUrls.add(url);
     }
     if (isNodeUrl(sender.url)) this.#options.connections.addUrl({ id, url: sender.url });
-    if (!isBehind(replica, position) || !continuesMembership(peer, this.#own)) return;
+    if (!isBehind(replica, position) || !mayAdoptMemberList(peer, this.#own)) return;
     const { url } = memberIn(peer, id)!;
     const member = { id, url, ...directory };
     this.#admitted.delete(id);
@@ -123,7 +123,7 @@ export class Introductions implements IntroductionRounds {
     this.#connect();
   }
 
-  get #own(): NodeView {
+  get #own(): NodeMembership {
     const { clusterId, incarnation, url, replica } = this.#options;
     const self = { id: replica.id, url, ...incarnation === undefined ? {} : { incarnation } };
     return { clusterId, self, members: replica.members };
@@ -133,7 +133,7 @@ export class Introductions implements IntroductionRounds {
    * Whether the node has no leader, or cannot be sure that it has one: a learner does not notice
    * that its leader stepped down.
    */
-  get #isSearching(): boolean {
+  get #isSearchingForLeader(): boolean {
     const { replica: { id, leaderId, configuration, members }, url } = this.#options;
     if (leaderId === null) return true;
     return !isVoter(configuration, id) &&
@@ -145,7 +145,7 @@ export class Introductions implements IntroductionRounds {
     return [...new Set([...connections.urls, ...urls])];
   }
 
-  #dropPassed(): void {
+  #dropOutdatedAdmissions(): void {
     const { size } = this.#admitted;
     for (const [id, { position }] of this.#admitted) {
       if (!isBehind(this.#options.replica, position)) this.#admitted.delete(id);
@@ -159,7 +159,7 @@ export class Introductions implements IntroductionRounds {
 }
 
 /** Returns the pause between two rounds of peer discovery, in milliseconds. */
-export function introductionPauseMs({ electionTimeoutMsMin }: RaftTiming): number {
+export function discoveryPauseMs({ electionTimeoutMsMin }: RaftTiming): number {
   return Math.max(electionTimeoutMsMin / 2, MESH_LIMITS.delayMsMax);
 }
 
@@ -171,9 +171,9 @@ export function introductionPauseMs({ electionTimeoutMsMin }: RaftTiming): numbe
  * sends the previous configuration. Any other node that is not a member sends position zero, for
  * which no peer admits it.
  */
-function shownConfigurationOf(
+function announcedConfigurationOf(
   replica: Replica<unknown>,
-): Pick<Introduction, "configuration" | "position"> {
+): Pick<DiscoveryMessage, "configuration" | "position"> {
   const { id, configuration, configurationIndex, isConfigurationCommitted, damage } = replica;
   if (memberIn(configuration, id) !== undefined) {
     return { configuration, position: knownPositionOf(replica) };
