@@ -236,7 +236,8 @@ function whyWaiting(result: MembersResult): string {
   const isDenied = result.kind === "refused" && result.error.code === "unauthenticated";
   if (isDenied) return `That member refuses this node, which ${NEEDS_CREDENTIALS}`;
   const reason = result.kind === "refused" ? result.error.message : result.reason;
-  return `It may have the cluster's data, so no new cluster is bootstrapped until it responds: ${reason}`;
+  return "It may have the cluster's data, so no new cluster is bootstrapped until it responds: " +
+    reason;
 }
 
 /**

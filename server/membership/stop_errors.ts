@@ -146,8 +146,9 @@ export function explainFence(
         `empty directory: ${replace}. If no other member has its data, run ${RECOVER} on this one`;
     case "outvoted":
       return "Its data differed from that of a majority of the voters. Keep this directory, which may " +
-        "hold the last good copy, and test the host's memory. Then replace the node, with an empty directory: " +
-        `${replace}. If the majority is wrong, stop it and run ${RECOVER} on this directory`;
+        "hold the last good copy, and test the host's memory. Then replace the node, with an " +
+        `empty directory: ${replace}. If the majority is wrong, stop it and run ${RECOVER} on ` +
+        "this directory";
     default:
       return unreachable(reason);
   }
