@@ -239,7 +239,7 @@ Deno.test("a cluster with tokens refuses a joining node with the wrong secret, w
     () => site.startAt("b", { join: first.url, ...secretFile(`not ${SECRET}`) }),
     JoinRefusedError,
   );
-  assertMatch(message, /same secret as the members$/);
+  assertMatch(message, /same secret as the members \(RAFTKV_SECRET or --secret-file\)$/);
   assert(!message.includes("token"), message);
 });
 
