@@ -15,7 +15,7 @@ import type { Cut } from "./world/network.ts";
 import { Process } from "./world/process.ts";
 import { Socket } from "./world/socket.ts";
 
-/** A kind of fault. */
+/** A kind of fault that a run can inject into the machines or the network. */
 export interface Fault extends Feature {
   /** Injects one fault that involves the target machine. Resolves when its work is done. */
   cause(site: VirtualCluster, target: Target): Promise<void>;
@@ -40,7 +40,10 @@ const SNAPSHOT_WAIT_MS_MAX = 3_000;
  */
 const LOG_ROOM_BYTES_MIN = 72 * 2 ** 20;
 
-/** The groups of disk operations. One `io-error` fault makes the operations of one group fail. */
+/**
+ * The groups of disk operations that can fail. One `io-error` fault makes the operations of one
+ * group fail.
+ */
 const FAILING: readonly (readonly OperationKind[])[] = [
   ["read"],
   ["write"],
@@ -51,7 +54,7 @@ const FAILING: readonly (readonly OperationKind[])[] = [
 
 const YEAR_MS = 365 * 86_400_000;
 
-/** All kinds of faults. */
+/** All kinds of faults that the simulator of whole nodes can inject. */
 export const FAULTS: readonly Fault[] = [
   {
     name: "crash",
@@ -102,8 +105,8 @@ export const FAULTS: readonly Fault[] = [
     what: "while all other nodes run, one stays down until a check of progress needs it",
     share: 0.7,
     cause(site, { machine }) {
-      // A check that a majority serves restarts the node. Such checks begin only after all founders
-      // have seen a leader, so an earlier outage would last for the whole storm.
+      // A check that a majority serves restarts the node. Such checks begin only after all initial
+      // members have seen a leader, so an earlier outage would last for the whole fault phase.
       if (site.isSetUp && [...site.members].every(({ run }) => run !== null)) machine.cutPower();
       return Promise.resolve();
     },
@@ -126,7 +129,8 @@ export const FAULTS: readonly Fault[] = [
       if (run === null) return;
       const extraMs = drive.extraMs = prng.logUniform(5, 100);
       const stopped = nextSnapshot(site, { machine, prng }).then(async () => {
-        // The state is small, so most of the few operations of its snapshot only publish it.
+        // The state is small, so its snapshot takes few disk operations, and most of them only put
+        // the finished file in place.
         await site.world.sleep(extraMs * prng.logUniform(0.01, 5));
         await site.untilReleased();
         if (machine.run === run) await machine.stop();

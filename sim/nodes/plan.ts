@@ -11,9 +11,9 @@ import { Prng } from "./world/prng.ts";
 
 /** The cluster of one run, its settings, and what may happen to it. */
 export interface Plan {
-  /** The number of members that found the cluster at its first start. */
+  /** The number of initial members, which bootstrap the cluster at its first start. */
   readonly founders: number;
-  /** The number of members that join a single founder before the storm. */
+  /** The number of members that join a single initial member before the faults begin. */
   readonly joiners: number;
   /** Whether the nodes have `--heal on`. */
   readonly heals: boolean;
@@ -41,7 +41,10 @@ export interface Plan {
   readonly faultMs: number;
   /** The mean time between the starts of two procedures. */
   readonly procedureMs: number;
-  /** The length of the storm, during which new faults and procedures begin. */
+  /**
+   * The length of the fault phase (the storm), during which new faults and operator procedures
+   * begin.
+   */
   readonly stormMs: number;
   /** The names of all features that this run allows, including those that are not faults. */
   readonly faults: readonly string[];
@@ -52,17 +55,17 @@ export interface Plan {
  * Each seed enables a random subset of them, as in swarm testing.
  */
 export interface Feature {
-  /** The name that `--only` and `--without` take. */
+  /** The name of the feature, as the simulator's flags `--only` and `--without` take it. */
   readonly name: string;
-  /** The description in the help text of the command. */
+  /** The description of the feature in the simulator's `--help`. */
   readonly what: string;
-  /** The fraction of the seeds whose plans allow it, from 0 to 1. */
+  /** The fraction of the seeds whose plans enable the feature, from 0 to 1. */
   readonly share: number;
 }
 
 /**
- * Draws the plan of a seed. The limits remove features or shorten the storm, and change none of
- * the other choices.
+ * Derives the plan of a run from its seed. The limits remove features or shorten the fault phase,
+ * and change none of the other choices.
  */
 export function drawPlan(
   seed: number,
@@ -81,7 +84,7 @@ export function drawPlan(
   return {
     founders,
     joiners: size - founders,
-    // With healing on, empty members never found a second store before a recovery. Runs with
+    // With healing on, empty members never bootstrap a second store before a recovery. Runs with
     // `recover` therefore turn healing off more often.
     heals: prng.chance(drawn.includes("recover") ? 0.4 : 0.8),
     versionMax: prng.chance(0.2) ? prng.pick(versions)! : null,

@@ -65,7 +65,7 @@ export const RULES = {
   majorityReport: "I94 a node without a majority says so, once",
 } as const;
 
-/** One of {@linkcode RULES}. */
+/** The key of an invariant in {@linkcode RULES}. */
 export type Rule = keyof typeof RULES;
 
 /** The situations that a large batch of `deno task sim --nodes` must reach. */
@@ -179,5 +179,5 @@ export const LIVENESS_MARKS = [
   "a flood of writes costs no lease",
 ] as const;
 
-/** A situation of any of these lists. */
+/** A coverage mark: a situation that a large batch of one of the three simulations must reach. */
 export type Mark = (typeof MARKS | typeof MACHINE_MARKS | typeof LIVENESS_MARKS)[number];

@@ -46,7 +46,7 @@ const PROCEDURES = [
   DAMAGED_DISK,
 ];
 
-/** The procedures that run at the end, without faults, in this order. */
+/** The operator procedures that run at the end, without faults, in this order. */
 const LAST_PROCEDURES = [
   FLIPPED_BIT,
   CLOCK_JUMP,
@@ -56,7 +56,7 @@ const LAST_PROCEDURES = [
   SMALLER_HOSTS,
 ];
 
-/** Everything that the plan of a run may allow. */
+/** The faults, procedures, workloads and other optional parts that the plan of a run may enable. */
 export const FEATURES: readonly Feature[] = [
   ...FAULTS,
   ...PROCEDURES,
@@ -71,7 +71,7 @@ export const FEATURES: readonly Feature[] = [
   SLOW_CATCH_UP,
 ];
 
-/** Returns the plan of a seed. */
+/** Derives the plan of a run of whole nodes from its seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   return drawPlan(seed, FEATURES, limits);
 }
@@ -131,8 +131,8 @@ class Run {
   }
 
   /**
-   * Runs a disaster, checks the store that replaces the lost one, and runs a second storm on it.
-   * `before` holds the write-once keys of the lost store.
+   * Runs a disaster, checks the store that replaces the lost one, and runs a second fault phase on
+   * it. `before` holds the lost store's entries of the keys that are written only once.
    */
   async #outlive(disaster: Disaster, before: readonly Entry[]): Promise<void> {
     this.#longLived.isBusy = true;
@@ -140,7 +140,8 @@ class Run {
     await this.#storm.finish("inspection", async (job) => {
       const after = await readWrittenOnce(job);
       checkRestored(this.#world, { before, after, revision });
-      // The backup may still hold the ballast, the keys with which `quota` filled the store.
+      // The backup may still hold the filler keys with which the `quota` procedure filled the
+      // store.
       if (this.#site.begun.has("quota")) await deleteBallast(job);
     });
     await this.#longLived.checkFollowing();
@@ -150,8 +151,8 @@ class Run {
   }
 
   /**
-   * Runs a storm on the current store, and checks the results. Returns the keys that the workloads
-   * write only once, for the comparison after a disaster.
+   * Runs a fault phase on the current store, and checks the results. Returns the entries of the
+   * keys that the workloads write only once, for the comparison after a disaster.
    */
   async #live(name: string, stormMs: number): Promise<readonly Entry[]> {
     const site = this.#site;

@@ -25,7 +25,7 @@ import type { World } from "./world/world.ts";
 /** The mean time between two checks that a majority serves (`checks/majority.ts`). */
 const CHECK_MS = 8_000;
 
-/** The time after the last fault in which all procedures and requests must end. */
+/** The time after the last fault within which all operator procedures and requests must end. */
 const CALM_MS_MAX = 60_000;
 
 const JOBS_MAX = 4;
@@ -36,7 +36,7 @@ export interface RunOptions extends PlanLimits {
   readonly onLine?: (line: string) => void;
 }
 
-/** The clients that send requests during a storm. */
+/** The clients that send requests during a fault phase. */
 export interface Load {
   /** The requests that are still in progress and must end. */
   readonly open: ReadonlySet<{ readonly what: string }>;
@@ -68,7 +68,7 @@ export function reportOf(
   };
 }
 
-/** Runs storms on one cluster, and owns the simulated operator of that cluster. */
+/** Runs fault phases ("storms") on one cluster, and owns the simulated operator of that cluster. */
 export class Storm {
   readonly operator: Operator;
   readonly #site: VirtualCluster;
@@ -82,13 +82,13 @@ export class Storm {
     this.#procedures = procedures;
   }
 
-  /** Starts the founders, and lets the planned members join. */
+  /** Starts the initial members, and lets the planned further members join. */
   async setUp(): Promise<void> {
     for (const machine of this.#site.members) machine.start();
     await this.finish("growth", grow);
   }
 
-  /** Runs one storm, and resolves when all its requests and procedures have ended. */
+  /** Runs one fault phase, and resolves when all its requests and procedures have ended. */
   async run(load: Load, storm: { name: string; stormMs: number }): Promise<void> {
     await this.#runFaultPhase(load, storm);
     await this.calmDown(load);
@@ -138,15 +138,18 @@ export class Storm {
     isOver = true;
   }
 
-  /** Ends the faults, and waits for the procedures and the requests. */
+  /**
+   * Ends the faults, and waits for all procedures and requests to end. Fails the run if they take
+   * too long.
+   */
   async calmDown(load: Load): Promise<void> {
     const { site, jobs } = this.operator;
     const { world } = site;
     world.note("the storm is over");
     load.endWatches();
     const isCalm = () => {
-      // A fault that began in the storm may take effect a little later, so each poll ends the
-      // faults again.
+      // A fault that has already begun may take effect a little later, so each poll ends the faults
+      // again.
       if (!site.isHeld) site.calm();
       return jobs.size === 0 && load.open.size === 0 && site.isSetUp;
     };

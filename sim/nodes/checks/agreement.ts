@@ -60,7 +60,7 @@ function viewOf({ run }: Machine): string {
   return `voters ${all}; ${state}; revision ${service.status().revision}`;
 }
 
-/** Reads the keys that clients write only once. */
+/** Returns the entries of all keys that the simulated clients write only once. */
 export function readWrittenOnce(job: Job): Promise<readonly Entry[]> {
   // A client of Deno KV stores the key `a/b` as `deno/data/'a'/'b'`, so it has another prefix.
   const prefixes = [WRITTEN_ONCE, storeKeyOf(WRITTEN_ONCE.split("/").slice(0, -1))];
@@ -73,7 +73,10 @@ export function readWrittenOnce(job: Job): Promise<readonly Entry[]> {
   );
 }
 
-/** Checks that a new store has exactly the entries of the old one up to a revision. */
+/**
+ * Checks that a restored or recovered store (`after`) has exactly the entries that the old store
+ * (`before`) had up to `revision`.
+ */
 export function checkRestored(
   world: World,
   { before, after, revision }: {

@@ -1,5 +1,5 @@
 // I64: A node deletes no backup of another store, and each store keeps a good backup on the host. A
-// node reports a damaged latest backup before it saves the next one.
+// node reports a corrupt latest backup before it saves the next one.
 //
 // I72: A node never deletes a backup that holds writes which its store has lost.
 //
@@ -14,7 +14,7 @@
 // Exceptions:
 // - A stray node may delete the backups of another stray. The checker does not tell their stores
 //   apart.
-// - A store need not have a good backup after the run itself has damaged its only one.
+// - A store need not have a good backup after the run itself has corrupted its only one.
 
 import { basename } from "node:path/posix";
 import type { Drive } from "../world/drive.ts";
@@ -23,32 +23,40 @@ import type { World } from "../world/world.ts";
 /** The directory of scheduled backups on every machine. */
 export const BACKUPS = "/var/lib/raftkv-backups";
 
-/** The settings of the schedule. */
+/** The flags that turn on scheduled backups in a simulated node. */
 export const BACKUP_FLAGS = {
   "backup-dir": BACKUPS,
   "backup-interval-ms": "5000",
   "backup-keep": "2",
 };
 
-/** The time in which a node writes as many backups as it keeps. */
+/** The time in which a node writes as many backups as it keeps, and so replaces all earlier ones. */
 export const ROTATION_MS = 11_000;
 
-/** The backups that the nodes of one machine have written. */
+/** Checks which scheduled backups the nodes of one machine keep and delete. */
 export class BackupChecker {
   readonly #world: World;
   readonly #drive: Drive;
   readonly #name: string;
-  /** The store of each backup file, or null if a stray node wrote it. */
+  /**
+   * The name of the store to which each backup file belongs; null if a node outside the current
+   * store (a stray) wrote it.
+   */
   readonly #stores = new Map<string, string | null>();
-  /** The stores that have had a durable backup. */
+  /** The names of the stores that have had a durable backup on this machine. */
   readonly #saved = new Set<string>();
-  /** The backups that hold writes which their store has lost. */
+  /**
+   * The backup files that must not be deleted, because they hold writes which their store has lost.
+   */
   readonly #lastCopies = new Set<string>();
-  /** The store whose latest backup was damaged, until a node reports that. */
+  /** The store whose latest backup a fault has corrupted, until a node reports the corruption. */
   #unreported: string | null = null;
   readonly #damaged = new Set<string>();
 
-  /** @param machine `store` returns the name of the store that its node belongs to, or null. */
+  /**
+   * @param machine Its `store` returns the name of the store that the machine's node belongs to, or
+   * null.
+   */
   constructor(
     world: World,
     machine: { readonly name: string; readonly drive: Drive; readonly store: () => string | null },
@@ -64,7 +72,7 @@ export class BackupChecker {
     machine.drive.onRemoved = (path) => this.#onRemoved(basename(path), machine.store());
   }
 
-  /** The names of the backups that load, in the order in which they were written. */
+  /** The names of the intact backup files, in the order in which they were written. */
   get good(): readonly string[] {
     const names = this.#drive.files.fileNames(BACKUPS);
     return [...this.#stores.keys()].filter((name) =>
@@ -81,7 +89,9 @@ export class BackupChecker {
     this.#world.fail("lastBackup", `${this.#name} does not report its damaged backup`);
   }
 
-  /** Returns the names of the good backups of a store above a revision, the latest last. */
+  /**
+   * Returns the names of a store's intact backups whose revision exceeds `above`, the latest last.
+   */
   goodOf(store: string, { above = 0 } = {}): readonly string[] {
     return this.good.filter((name) => this.#stores.get(name) === store && revisionOf(name) > above);
   }
@@ -93,12 +103,16 @@ export class BackupChecker {
     return names;
   }
 
-  /** Cuts the last good backup short. Returns whether there was one. */
+  /**
+   * Corrupts the latest intact backup by removing its last byte. Returns whether there was such a
+   * backup.
+   */
   maybeDamageLast(): boolean {
     const written = this.good.at(-1);
     if (written === undefined) return false;
     const store = this.#stores.get(written);
-    // Among backups of one revision the date decides, and a clock may have been set back.
+    // Among backups of one revision, the date in the name decides which is the latest. That need
+    // not be the last one written, since the clock may have gone back.
     const name = this.good
       .filter((each) =>
         this.#stores.get(each) === store && revisionOf(each) === revisionOf(written)
@@ -113,7 +127,8 @@ export class BackupChecker {
   }
 
   /**
-   * Records a node's report of a failure. Returns whether it names a backup that the run damaged.
+   * Records a node's report of a failure. Returns whether it names a backup that the run has
+   * corrupted.
    */
   maybeTakeReport(message: string): boolean {
     const isOfDamage = this.#damaged.values().some((name) => message.includes(name));
@@ -121,7 +136,7 @@ export class BackupChecker {
     return isOfDamage;
   }
 
-  /** Checks that each store that had a backup still has a good one. */
+  /** Checks that each store that had a backup on this machine still has an intact one. */
   check(): void {
     const [lost] = this.#saved.difference(new Set(this.good.map((name) => this.#stores.get(name))));
     if (lost === undefined) return;

@@ -26,7 +26,10 @@ const LIVES_MS = { short: 2_000, long: HOUR_MS };
 /** The time in which the members compare their clocks, and the leader deletes what is due. */
 const REACTION_MS = 2_500;
 
-/** The procedure that makes clocks jump, and checks expiries and reports. */
+/**
+ * The operator procedure that makes clocks jump. It checks that keys still expire on time, and that
+ * the members report the clock skew.
+ */
 export const CLOCK_JUMP: Procedure = {
   name: "clock-jump",
   what: "at the end, the clocks of the leader or of all jump by hours while keys wait to expire",
@@ -68,8 +71,8 @@ export const CLOCK_JUMP: Procedure = {
 };
 
 /**
- * Sets clocks to one wrong date. In half of the cases, one of their nodes restarts and is asked to
- * lead.
+ * Sets the clocks of `machines` to the same wrong date. In half of the cases, it then restarts one
+ * of their nodes and transfers the leadership to it.
  */
 async function jump(job: Job, machines: readonly Machine[]): Promise<void> {
   const { operator, prng } = job;

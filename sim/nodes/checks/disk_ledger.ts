@@ -12,7 +12,7 @@
 //
 // Exceptions:
 // - A crash may keep or lose the batch and the snapshot that were being written.
-// - A directory that a fault has ever damaged may lack entries or its state. Damaged files can
+// - A directory that a fault has ever corrupted may lack entries or its state. Corrupt files can
 //   remain after a repair.
 
 import { type Storage, StorageFullError } from "@raftkv/core";
@@ -22,22 +22,27 @@ import { checkLastApplied, checkRecovered } from "@raftkv/sim/internal";
 import { snapshotName } from "@raftkv/storage/internal";
 import type { World } from "../world/world.ts";
 
-/** Receives the writes that a store calls durable. */
+/** Callbacks for each write that a node's storage reports as durable. */
 export interface DurableWrites {
-  /** Called before the ledger records a batch. */
+  /** Called when a batch is durable, before `DiskLedger.disk` includes it. */
   onPersisting(batch: PersistBatch): void;
-  /** Called after the ledger has recorded it. */
+  /** Called after `DiskLedger.disk` includes the batch. */
   onPersisted(batch: PersistBatch): void;
   onSnapshot(meta: SnapshotMeta): void;
   onInstalled(meta: SnapshotMeta): void;
 }
 
-/** The durable state of one directory, over all processes that run on it. */
+/**
+ * The simulator's own record of what is durable in one data directory, across all processes that
+ * run on it. It checks that each start recovers that state.
+ */
 export class DiskLedger {
   readonly disk = new SimulatedDisk();
-  /** Whether a fault has ever damaged the directory. Damaged files stay after a repair. */
+  /** Whether a fault has ever corrupted the directory. Corrupt files can remain after a repair. */
   wasDamaged = false;
-  /** The length of each segment that a later batch proves to have been durable. */
+  /**
+   * The length of each log segment up to which a later batch proves its bytes to have been durable.
+   */
   provenBytes: ReadonlyMap<string, number> = new Map();
   readonly #world: World;
   readonly #name: string;
@@ -56,7 +61,10 @@ export class DiskLedger {
     this.#files = files;
   }
 
-  /** Checks the state that a store has recovered, and records its writes from now on. */
+  /**
+   * Checks the state that a node's storage has recovered at a start, and records its writes from
+   * now on.
+   */
   follow(store: Storage, writes: DurableWrites): void {
     this.#world.check(() => this.#checkStart(store));
     this.#world.spawn(async () => this.#checkSynced("its log", await this.#files.unsyncedLog()));

@@ -1,12 +1,13 @@
 // I72: After a mistake that breaks Raft's assumptions, acknowledged writes may be lost, but not
-// silently. A witness is a node that still holds such a write. Once the witnesses are back, a node
-// exits or `health` is critical. No directory loses a write that it knew to be committed. The check
-// finds a directory's writes by running `recover` on a copy of it.
+// silently. Once the nodes that still hold such a write are back, a node exits or `health` is
+// critical. No directory loses a write that it knew to be committed. The check finds a directory's
+// writes by running `recover` on a copy of it. The trace calls the nodes that hold such a write
+// "witnesses".
 //
 // A violation:
 // 1. A and B commit a write while C is down.
-// 2. B stops, and the disk of A is set back to an older copy. A and C elect a leader without the
-//    write.
+// 2. B stops, and the disk of A is rolled back to an older copy. A and C elect a leader without the
+// write.
 // 3. B returns, and lets that leader overwrite the last copy.
 //
 // Exceptions:
@@ -21,7 +22,8 @@ import { Drive } from "../world/drive.ts";
 import { allServe, SERVING_MS_MAX } from "./serving.ts";
 
 /**
- * Ends all faults, starts every node that has not failed, and checks I72.
+ * Checks that no committed write is lost silently after an operator's mistake (I72). It first ends
+ * all faults, and starts every node that has not failed.
  *
  * @param keys Keys that were written at most once, and never deleted.
  */
@@ -47,7 +49,8 @@ export async function checkLastCopies(job: Job, keys: readonly string[]): Promis
 }
 
 /**
- * Checks that a node exits, or `health` is critical, if a leader serves without one of these keys.
+ * If a leader serves without one of the `committed` keys, checks that the loss is reported: a node
+ * must exit, or `raftkv health` must have a critical finding.
  */
 async function checkReported(job: Job, committed: ReadonlySet<string>): Promise<void> {
   const { site, operator } = job;
@@ -57,7 +60,8 @@ async function checkReported(job: Job, committed: ReadonlySet<string>): Promise<
     const present = await keysOn(job, { machine, keys: [...committed], revision: Infinity });
     const [lost] = committed.difference(present);
     if (lost === undefined) continue;
-    // If a term began twice, the logs seem to match, and only the hashes of the states differ.
+    // If two processes have led in one term, the logs seem to match, and only the state hashes
+    // differ.
     const hasExited = () => machines.some(({ hasFailed }) => hasFailed);
     const isReported = await site.world.until(hasExited, SERVING_MS_MAX) ||
       (await runHealth(operator, machines)).some(({ level }) => level === "critical");
@@ -75,7 +79,10 @@ function isSettled(machines: readonly Machine[]): boolean {
   );
 }
 
-/** Returns those keys up to a revision that `recover` finds in a copy of a data directory. */
+/**
+ * Runs `recover` on a copy of a machine's data directory. Returns those of `keys` that the
+ * recovered state contains, and that were written at or before `revision`.
+ */
 async function keysOn(
   job: Job,
   { machine, keys, revision }: {

@@ -8,8 +8,8 @@
 // 3. C refuses the links of D, and no request succeeds.
 //
 // Exceptions:
-// - The check first ends all faults, and chooses no member that is damaged, stray, or stopped by
-//   the operator. It is skipped if the rest are no majority.
+// - The check first ends all faults, and chooses no member that is corrupt, a stray (a node of
+//   another store), or stopped by the operator. It is skipped if the rest are no majority.
 // - It chooses no two members of which neither has the other's address. They need `--join` to meet.
 // - A pending change of members may commit meanwhile. A node that loses its vote by it need not
 //   serve, and the check ends if the chosen nodes are no longer a majority.
@@ -24,9 +24,10 @@ import { probe, SERVING_MS_MAX } from "./serving.ts";
 import { checkStray } from "./strays.ts";
 
 /**
- * Chooses a bare majority of voters that have their data, at any point of a fault or procedure. It
- * connects and starts them, kills or cuts off the other members, and asks each chosen voter for a
- * write and a read. Stray, empty and removed nodes mostly stay up.
+ * Checks that a bare majority is enough to serve (I38), at any point of a fault or procedure. It
+ * chooses a majority of voters that have their data, and connects and starts them. It kills or cuts
+ * off the other members, and asks each chosen voter for a write and a read. Nodes of another store,
+ * empty nodes and removed nodes mostly stay up.
  */
 export async function checkMajority(operator: Operator, prng: Prng): Promise<void> {
   const { site } = operator;
@@ -59,7 +60,10 @@ export async function checkMajority(operator: Operator, prng: Prng): Promise<voi
   });
 }
 
-/** Returns a majority without a spare voter, or null if too few voters are available. */
+/**
+ * Picks a random majority from which no voter can be left out. Returns null if too few are
+ * available.
+ */
 function drawMajority({ machines, store }: VirtualCluster, prng: Prng): Machine[] | null {
   const { committed } = store.configurations;
   const isListed = ({ nodeId }: Machine) => committed.members.some(({ id }) => id === nodeId);
@@ -75,7 +79,8 @@ function drawMajority({ machines, store }: VirtualCluster, prng: Prng): Machine[
   const isQuorum = (some: readonly Machine[]) =>
     store.configurations.isQuorum(some.map(({ nodeId }) => nodeId));
   if (!isQuorum(majority)) return null;
-  // Most of the time it keeps the nodes that have had the least time to learn of each other.
+  // The loop below drops nodes from the front. So most of the time, this keeps the nodes that have
+  // had the least time to learn of each other.
   const uptimeOf = ({ run }: Machine) => run?.healthyMs ?? 0;
   if (prng.chance(0.7)) majority.sort((a, b) => uptimeOf(b) - uptimeOf(a));
   for (const machine of majority) {
@@ -89,7 +94,10 @@ function hasUrlOf(configuration: Configuration | null, { nodeId, url }: Machine)
   return configuration?.members.some((each) => each.id === nodeId && each.url === url) ?? false;
 }
 
-/** Returns whether the machines serve, and are still a majority. */
+/**
+ * Starts the machines of `majority`, and fails the run unless each voter among them serves a write
+ * and a read in time. Returns whether they all did, and are still a majority.
+ */
 async function demandService(operator: Operator, majority: readonly Machine[]): Promise<boolean> {
   const { site } = operator;
   const { world, store: { configurations } } = site;

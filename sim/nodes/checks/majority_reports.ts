@@ -16,12 +16,15 @@ import type { World } from "../world/world.ts";
 
 const REPORT_MS_MAX = 10_000;
 
-/** Checks the reports of one process. */
+/**
+ * Checks that one node's process reports `no_majority` and `has_majority` correctly and in time
+ * (I94).
+ */
 export class MajorityReports {
   readonly #world: World;
   readonly #parts: Pick<LoopParts, "replica" | "transport">;
   #lacksMajority = false;
-  /** The time for which the node has owed a report. */
+  /** For how long the node should have reported `no_majority` or `has_majority`, and has not. */
   #owedMs = 0;
 
   constructor(world: World, parts: Pick<LoopParts, "replica" | "transport">) {
@@ -29,7 +32,7 @@ export class MajorityReports {
     this.#parts = parts;
   }
 
-  /** Checks an event of the node. */
+  /** Checks a `no_majority` or `has_majority` event of the node. It ignores other events. */
   onEvent(event: NodeEvent): void {
     if (event.kind !== "no_majority" && event.kind !== "has_majority") return;
     if (this.#lacksMajority === (event.kind === "no_majority")) this.#fail(`repeats ${event.kind}`);
@@ -48,9 +51,9 @@ export class MajorityReports {
   }
 
   /**
-   * Lets time pass for the node.
+   * Accounts for `passedMs` of time, and fails the run if the node's report is overdue.
    *
-   * @param isRunning Whether any process runs as a member.
+   * @param isRunning Whether any process is running as the member with this id.
    */
   onTime(passedMs: number, isRunning: (id: NodeId) => boolean): void {
     const { leaderId, configuration } = this.#parts.replica;

@@ -1,5 +1,6 @@
-// I91: Each state of a mirror is that of the store at the state's revision, so it has no half of a
-// transaction. Within one store its revisions do not fall. After the calm it has the present keys.
+// I91: Each state of a mirror is that of the store at the state's revision, so it never shows half
+// of a transaction. Within one store, its revisions never decrease. Once the faults have ended, it
+// shows the current keys.
 //
 // A violation:
 // 1. A transaction writes the keys a and b at revision 10.
@@ -7,37 +8,42 @@
 // 3. Its b is still that of revision 9.
 //
 // Exceptions:
-// - A state may be that of any store which has had its revision. The check does not know which store a
-//   client uses at a moment.
-// - Revisions may fall once the store was replaced, or the program has met a stray.
-// - A mirror may show old or mixed keys once its store was lost below cluster version 6, and an empty
-//   store with the same cluster id has replaced it. Responses name no store id at those versions, so
-//   the watch continues in the new store from the revision that it had reached in the old one.
+// - A state may be that of any store which has had its revision. The check does not know which
+//   store a client uses at a given time.
+// - Revisions may decrease once the store was replaced, or the program has connected to a stray (a
+//   node of another store).
+// - A mirror may show old or mixed keys once its store was lost below cluster version 6, and an
+//   empty store with the same cluster id has replaced it. Responses name no store id at those
+//   versions, so the watch continues in the new store from the revision that it had reached in the
+//   old one.
 // - `../clients/fleet.ts` lists the programs that need not be current.
 
 import type { Mirror, MirrorState } from "@raftkv/client";
 import type { World } from "../world/world.ts";
 import { describeRows, type PrefixHistory } from "./prefix_history.ts";
 
-/** The reader of a mirror. */
+/** What `checkStates` needs to know about the client program that reads a mirror. */
 export interface MirrorReader {
   readonly name: string;
   readonly world: World;
   readonly history: PrefixHistory;
-  /** Whether its client may have changed its store. */
+  /** Whether the program's client may have switched to another store. */
   readonly mayHaveMoved: () => boolean;
-  /** Whether its store was replaced by one that no client can tell from it. */
+  /** Whether the program's store was replaced by one that no client can tell from the original. */
   readonly isMisled: () => boolean;
 }
 
-/** Returns a state as {@linkcode describeRows} does. */
+/** Formats a mirror's keys and values as text, in the format of {@linkcode describeRows}. */
 export function describeState(state: MirrorState<string>): string {
   return describeRows(
     Array.from(state, ([name, value]) => ({ ...state.entry(name)!, name, value })),
   );
 }
 
-/** Checks each state of a mirror, until it is closed. */
+/**
+ * Checks that each state of a client's mirror equals the store's keys at that revision (I91). It
+ * runs until the mirror is closed.
+ */
 export async function checkStates(
   mirror: Mirror<string>,
   { name, world, history, mayHaveMoved, isMisled }: MirrorReader,

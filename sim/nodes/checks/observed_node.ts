@@ -7,7 +7,7 @@
 // Most checkers compare the nodes with each other. They are left out in three cases:
 // - The node is a stray: its directory does not belong to the current store.
 // - The node is a clone of one that still runs. `history.admit` then returns no checkers.
-// - The store is breached: a mistake of the operator has broken Raft's assumptions.
+// - A mistake of the operator has broken Raft's assumptions (`Store.isBreached`).
 //
 // Such a node is only compared with its own disk. It must vote once in a term (I2), store a term
 // before it sends it (I3), and promise only what it has stored (I19). `disk_ledger.ts` still checks
@@ -37,14 +37,14 @@ import type { Store } from "../site/store.ts";
 import type { World } from "../world/world.ts";
 import type { DiskLedger } from "./disk_ledger.ts";
 
-/** A process that is about to take its first cycle. */
+/** A node that has opened its storage, and whose event loop is about to start. */
 interface Started {
   readonly machine: Machine;
   readonly parts: LoopParts;
   readonly ledger: DiskLedger;
 }
 
-/** One process, as the invariants see it. */
+/** Reports the events of one process of a real node to the checkers of Raft's invariants. */
 export class ObservedNode implements ObservableNode {
   readonly id: NodeId;
   readonly incarnation: string;
@@ -73,7 +73,7 @@ export class ObservedNode implements ObservableNode {
   constructor(
     { world, begun, store }: {
       readonly world: World;
-      /** The names of the faults and procedures that have begun. */
+      /** The names of the faults and operator procedures that have begun so far in this run. */
       readonly begun: ReadonlySet<string>;
       readonly store: Store;
     },
@@ -112,7 +112,10 @@ export class ObservedNode implements ObservableNode {
     return this.replica?.status() ?? null;
   }
 
-  /** Reports the start, and all events until the end of the process. */
+  /**
+   * Reports the node's start to the checkers, and from then on all its events until the process
+   * ends.
+   */
   start(): void {
     this.#followStorage();
     this.#followSaving();
@@ -185,8 +188,9 @@ export class ObservedNode implements ObservableNode {
   }
 
   /**
-   * Notes a breach if a founder has lost its directory before this node could know it. No node can
-   * tell such a founder from one that starts late (docs/guarantees.md#assumptions).
+   * Records that Raft's assumptions are broken if `peer`, an initial member, has lost its data
+   * directory before this node could learn the directory's id. No node can tell such a member from
+   * one that starts late (docs/guarantees.md#assumptions).
    */
   #onPeerUp(peer: NodeId, incarnation: string): void {
     if (this.#met.has(peer)) return;

@@ -4,7 +4,7 @@
 import type { Key, KvStateMachine } from "@raftkv/core/kv";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 
-/** A key whose value is a text. */
+/** One key under the observed prefix, with its value as text. */
 export interface Row {
   /** The key without the prefix. */
   readonly name: string;
@@ -14,27 +14,33 @@ export interface Row {
   readonly hasLease: boolean;
 }
 
-/** One revision, as one node applies it. */
+/** The keys under the observed prefix before and after one revision, as one node applies it. */
 export interface Change {
   readonly revision: number;
   readonly before: readonly Row[];
   readonly after: readonly Row[];
-  /** Whether a client has revoked a lease. An expiry is no revocation. */
+  /** Whether this revision comes from a client's revocation of a lease. An expiry does not count. */
   readonly isRevocation: boolean;
 }
 
-/** Returns rows as a text, which is equal for equal rows. */
+/** Formats keys with their values and revisions as text. Equal rows give equal text. */
 export function describeRows(rows: readonly Pick<Row, "name" | "value" | "modRevision">[]): string {
   return rows.map(({ name, value, modRevision }) => `${name}=${value}@${modRevision}`).join(", ");
 }
 
-/** Observes the nodes that start from now on. */
+/**
+ * Records the keys under a prefix at each revision. It observes only nodes that start after its
+ * creation.
+ */
 export class PrefixHistory {
   /** Called whenever a node applies a revision. */
   onChange: (change: Change) => void = () => {};
   readonly #site: VirtualCluster;
   readonly #prefix: string;
-  /** Different stores may have different rows at one revision. */
+  /**
+   * The descriptions of the rows at each revision. There can be several, because different stores
+   * may have different rows at one revision.
+   */
   readonly #seen = new Map<number, Set<string>>();
   readonly #states = new WeakMap<object, KvStateMachine>();
 
@@ -44,7 +50,7 @@ export class PrefixHistory {
     site.onStateMachine = (run, state) => this.#follow(run, state as KvStateMachine);
   }
 
-  /** The rows of the leader; undefined if there is none. */
+  /** The keys under the prefix in the leader's current state; undefined if there is no leader. */
   get current(): readonly Row[] | undefined {
     const run = this.#site.leader?.run;
     const state = run && this.#states.get(run);

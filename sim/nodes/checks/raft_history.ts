@@ -10,19 +10,24 @@ import {
 } from "@raftkv/core/raft";
 import { InvariantChecker, type ObservableNode } from "@raftkv/sim";
 
-/** The faults that make a state wrong on purpose. */
+/**
+ * The names of the faults that corrupt a node's state on purpose, after which states are not
+ * compared.
+ */
 const STATES_MAY_DIFFER = ["lost-state", "flipped-bit"];
 
-/** The circumstances of a node's start. Those of the first node hold for the store. */
+/**
+ * The circumstances of a node's start. Those of a store's first node configure the store's checker.
+ */
 interface Start {
   /** The faults of the run that have begun. The set grows as the run goes on. */
   readonly begun: ReadonlySet<string>;
   readonly timing: RaftTiming;
-  /** The end of its snapshot, if it has one. */
+  /** The last entry that the node's snapshot covers, if it has a snapshot. */
   readonly start: LogPosition | undefined;
 }
 
-/** The nodes of one store, and their checker. */
+/** Keeps the nodes of one store, and the one checker of Raft's invariants that they share. */
 export class RaftHistory {
   /**
    * The latest process of each node. A lost disk still counts for what its node has acknowledged.
@@ -46,7 +51,10 @@ export class RaftHistory {
     });
   }
 
-  /** Returns the id of the directory with which a node has run in the store, if it has. */
+  /**
+   * Returns the id of the data directory with which a node last started in this store, if it has
+   * started.
+   */
   incarnationOf(id: NodeId): string | undefined {
     return this.#nodes.find((node) => node.id === id)?.incarnation;
   }

@@ -1,5 +1,6 @@
-// I92: A registration writes only a key that is missing or that it has created. Nobody revokes its lease
-// while it is open. After the calm its key is listed, with a lease. After its close the key is gone.
+// I92: A registration writes only a key that is missing or that it has created. Nobody revokes its
+// lease while it is open. Once the faults have ended, its key is listed: it exists with a lease.
+// After the registration is closed, the key is gone.
 //
 // A violation:
 // 1. The key of a registration is deleted.
@@ -15,12 +16,15 @@
 import type { World } from "../world/world.ts";
 import type { Change, Row } from "./prefix_history.ts";
 
-/** Checks the changes of the store. It knows each registration by its value, which no other has. */
+/**
+ * Checks the writes and lease revocations of the client's `register` (I92). It recognizes each
+ * registration by its value, which is unique.
+ */
 export class RegistrationChecker {
   readonly #world: World;
-  /** Whether each registration is open. */
+  /** Whether each registration is still open, by its value. */
   readonly #isOpen = new Map<string, boolean>();
-  /** The first values of the keys, by name and create revision. */
+  /** The values with which the keys were created, by key name and create revision. */
   readonly #creators = new Map<string, Set<string>>();
 
   constructor(world: World) {
@@ -47,14 +51,17 @@ export class RegistrationChecker {
     return hasLease && this.#isOpen.get(value) === true;
   }
 
-  /** Returns the values with which a row was created. */
+  /** Returns the values with which a key was created. There can be several, from different stores. */
   creatorsOf({ name, createRevision }: Row): Set<string> {
     const id = `${name} ${createRevision}`;
     if (!this.#creators.has(id)) this.#creators.set(id, new Set());
     return this.#creators.get(id)!;
   }
 
-  /** Checks one revision. */
+  /**
+   * Checks that a revision neither lets a registration overwrite another's key, nor revokes the
+   * lease of an open registration.
+   */
   onChange({ revision, before, after, isRevocation }: Change): void {
     for (const row of after.filter(({ modRevision }) => modRevision === revision)) {
       const creators = this.creatorsOf(row);

@@ -1,4 +1,4 @@
-// Finds out whether a node serves.
+// Tests whether nodes serve requests, by sending them reads and writes as the operator.
 
 import { DEFAULT_TIMING } from "@raftkv/core/raft";
 import { Failure } from "../clients/store_client.ts";

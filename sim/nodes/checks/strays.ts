@@ -1,6 +1,7 @@
 // The checks of a stray: a node that runs on a directory of another store, beside the real one.
 //
-// I68: A founder that has started empty exits once its old peers reach it.
+// I68: The initial member of a cluster that has restarted with an empty directory exits once its
+// old peers reach it.
 //
 // I69: A new client gets all its responses from one store.
 //
@@ -8,15 +9,16 @@
 // store, nor to recover, restore or replace.
 //
 // A violation:
-// 1. The first node of a grown cluster loses its disk, and founds a new store with its old
-//    settings.
+// 1. The first node of a grown cluster loses its disk, and bootstraps a new store with its old
+// settings.
 // 2. The other members keep serving the real store.
 // 3. `health` asks all of them, and does not report two stores. That breaks I70.
 //
 // Exceptions:
 // - A check fails only if the nodes that it relies on still serve at its end. Otherwise a fault may
 //   explain the result.
-// - I70 is not checked if a term changes while `health` runs, since it may have seen two moments.
+// - I70 is not checked if a term changes while `health` runs, since it may have seen the nodes at
+//   different times.
 // - I70 is not checked for copies with the same id, term and revision. They look like one node at
 //   two URLs.
 
@@ -31,13 +33,19 @@ import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { allServe, SERVING_MS_MAX } from "./serving.ts";
 
-/** A stray node, and the members beside it. */
+/**
+ * A node that runs on the data of another store (a stray), and a majority of the real store's
+ * members.
+ */
 export interface Sides {
   readonly stray: Machine;
   readonly majority: readonly Machine[];
 }
 
-/** Checks I68, I69 and I70 for a stray beside a serving majority. */
+/**
+ * Checks how nodes, clients and `raftkv health` behave while a node of another store runs beside a
+ * serving majority (I68, I69, I70).
+ */
 export async function checkStray(
   operator: Operator,
   { stray, majority }: Sides,
@@ -48,7 +56,10 @@ export async function checkStray(
   await checkYielding(operator, { stray, majority });
 }
 
-/** Checks that a stray exits beside a serving majority, if it is their emptied founder. */
+/**
+ * If `stray` is the cluster's original sole member, which has lost its data and bootstrapped a new
+ * store, checks that it exits while the real majority serves (I68).
+ */
 export async function checkYielding(operator: Operator, { stray, majority }: Sides): Promise<void> {
   const { site } = operator;
   const { world } = site;
@@ -60,7 +71,10 @@ export async function checkYielding(operator: Operator, { stray, majority }: Sid
   }
 }
 
-/** Checks that `health` is critical, and spares the real store, if these nodes of two stores all serve. */
+/**
+ * Checks that `raftkv health` reports two stores as critical if these nodes, which belong to two
+ * stores, all serve. Its advice must not harm the real store (I70).
+ */
 export async function checkTwoStoresNamed(
   operator: Operator,
   machines: readonly Machine[],
@@ -87,7 +101,7 @@ export async function checkTwoStoresNamed(
   site.world.fail("health", `${evidence}\n${site.describe()}`);
 }
 
-/** Checks that a new client gets all its answers from one store, if these nodes all serve. */
+/** Checks that a new client gets all its responses from one store, if these nodes all serve (I69). */
 export async function checkNewClient(
   operator: Operator,
   machines: readonly Machine[],
@@ -98,7 +112,8 @@ export async function checkNewClient(
   for (const consistency of ["stale", "linearizable", "stale", "linearizable"] as const) {
     const list = await orFailure(kv.members({ consistency }));
     if (!(list instanceof Failure) && list.storeId !== undefined) stores.add(list.storeId);
-    // Meanwhile the client hears the other endpoints name their leaders.
+    // Pause, so that the client meanwhile learns from its other endpoints which leaders they
+    // follow.
     await operator.site.world.sleep(READ_PAUSE_MS);
   }
   if (stores.size < 2 || !await allServe(operator, machines)) return;
@@ -108,8 +123,8 @@ export async function checkNewClient(
 const READ_PAUSE_MS = 100;
 
 /**
- * Whether a node is the only voter of an empty store, at the URL where the members expect their
- * founder.
+ * Whether a node is the only voter of a store that began empty, and runs at the URL of the member
+ * that bootstrapped the real store, while the real configuration still lists that URL.
  */
 function isEmptiedFounder(
   { store }: VirtualCluster,

@@ -10,14 +10,17 @@ import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { destinationOf } from "./node_checks.ts";
 import type { Program } from "./store_client.ts";
 
-/** The entry by which the plan of a run enables such users. */
+/**
+ * The optional feature of a run in which clients call their node directly, as an embedding program
+ * does.
+ */
 export const EMBEDDED: Feature = {
   name: "embedded",
   what: "clients of a single node call it directly, as its own program does",
   share: 0.25,
 };
 
-/** Returns the option `direct` for the clients of a program. */
+/** Returns the client option `direct`, with which a program calls its node without a connection. */
 export function directWayOf(site: VirtualCluster, program: Program): DirectChannel {
   return directChannel((request) => {
     const destination = destinationOf(site, program);

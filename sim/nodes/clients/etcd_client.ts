@@ -51,7 +51,10 @@ export interface EtcdResponse {
 
 type Method = keyof typeof ETCD_METHODS;
 
-/** A client of the node at the first endpoint of a program. */
+/**
+ * A minimal client of etcd's gRPC API. It talks only to the program's first endpoint, and never
+ * retries.
+ */
 export class EtcdClient implements StoreClient {
   readonly isPlain = true;
   readonly #program: Program;

@@ -2,7 +2,7 @@
 // makes.
 //
 // `../run.ts` checks this with the specialists: programs that each make only one kind of call. They
-// run through a storm of faults, and then lose the nodes that they first connected to.
+// run through a period of faults (the storm), and then lose the nodes that they first connected to.
 //
 // A program could have discovered a member if, for `LEARN_MS` without a fault, the program made
 // progress while that member was in the cluster. The program must make progress as long as one such
@@ -14,8 +14,8 @@
 // 3. A is killed, and the watch stops although B and C serve.
 //
 // Exceptions:
-// - The programs are not checked if no founder's URL still belongs to a member after the storm.
-//   They may have had no time without faults in which to discover the others.
+// - The programs are not checked if no initial member's URL still belongs to a member after the
+//   storm. They may have had no time without faults in which to discover the others.
 // - A cluster of fewer than three members keeps all its nodes, since the rest would not be a
 //   majority.
 
@@ -26,7 +26,10 @@ import { LEARN_MS, Specialists } from "../workloads/specialists.ts";
 import type { VirtualLoad } from "./load.ts";
 import { judgeError, type VirtualUser } from "./virtual_user.ts";
 
-/** The two ways in which the specialists lose their nodes. */
+/**
+ * The two optional features of a run that test failover: clients lose their first node, or all
+ * members are replaced one by one.
+ */
 export const FAILOVERS: readonly Feature[] = [
   {
     name: "failover",
@@ -40,7 +43,10 @@ export const FAILOVERS: readonly Feature[] = [
   },
 ];
 
-/** Starts the specialists. Returns the check that the caller must run after the storm. */
+/**
+ * Starts client programs that each make only one kind of call. Returns the check of their failover,
+ * which the caller must run after the fault phase.
+ */
 export async function startSpecialists(
   storm: Storm,
   load: VirtualLoad,

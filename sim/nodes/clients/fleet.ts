@@ -39,7 +39,10 @@ import { Process } from "../world/process.ts";
 import { connectOptionsOf } from "./native_client.ts";
 import { judgeError, USER_ADDRESSES } from "./virtual_user.ts";
 
-/** The entry by which the plan of a run enables the fleet. */
+/**
+ * The optional feature of a run in which simulated services use the client's `mirror` and
+ * `register`.
+ */
 export const FLEET: Feature = {
   name: "fleet",
   what: "services mirror a prefix and register their keys, while somebody meddles with those",
@@ -57,7 +60,10 @@ const POLL_MS = 200;
 /** The time in which a service must recover, even if some of its endpoints do not respond. */
 const RECOVERY_MS_MAX = 40_000;
 
-/** A close that ends within this time cannot have timed out, so it must have revoked the lease. */
+/**
+ * If closing a service takes less than this, no request can have timed out, so the close must have
+ * revoked the lease.
+ */
 const QUICK_CLOSE_MS = 900;
 
 interface Service {
@@ -73,7 +79,10 @@ interface Service {
   registration?: Registration;
 }
 
-/** The services of a run. Create it before the first node starts, so that it sees every change. */
+/**
+ * The simulated services of a run, which each mirror a prefix and register a key under it. Create
+ * it before the first node starts, so that it sees every change.
+ */
 export class Fleet {
   readonly #operator: Operator;
   readonly #site: VirtualCluster;
@@ -82,7 +91,10 @@ export class Fleet {
   readonly #checker: RegistrationChecker;
   readonly #services = new Set<Service>();
   #count = 0;
-  /** Whether a check is in progress. The meddler then pauses, and no service is ended at random. */
+  /**
+   * Whether a check is in progress. No other client edits the keys then, and no service is ended at
+   * random.
+   */
   #isCalm = false;
   #isOver = false;
 
@@ -96,7 +108,7 @@ export class Fleet {
     this.#history.onChange = (change) => this.#checker.onChange(change);
   }
 
-  /** Starts the services and the meddler. */
+  /** Starts the services, and the client that edits and deletes their keys at random. */
   start(): void {
     this.#repeat(POLL_MS, () => this.#supervise());
     this.#repeat(MEDDLING_MS_MEAN, async () => {
@@ -105,8 +117,8 @@ export class Fleet {
   }
 
   /**
-   * Checks that all wanted keys are listed and all mirrors are current. It then closes one service,
-   * whose key must disappear. The caller must have ended all faults.
+   * Checks that each service's key exists with a lease, and that all mirrors are current. It then
+   * closes one service, whose key must disappear. The caller must have ended all faults.
    */
   async check(): Promise<void> {
     const { world, store } = this.#site;

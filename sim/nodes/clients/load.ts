@@ -42,7 +42,7 @@ import { judgeError, VirtualUser, type VirtualUserOptions } from "./virtual_user
 /** The workloads that every run has. Most runs omit the others, so that each gets enough steps. */
 const ALWAYS: readonly string[] = ["numbers", "locks"];
 
-/** The workloads that a plan may have. With `access`, all clients need tokens. */
+/** The workloads that a run's plan may enable. With `access`, all clients need tokens. */
 export const OPTIONAL_WORKLOADS: readonly Feature[] = Object.keys(WORKLOADS)
   .filter((name) => !ALWAYS.includes(name))
   .map((name) => ({
@@ -79,11 +79,14 @@ type StepKind = Pick<Running, "name" | "rule">;
 interface Step {
   readonly what: string;
   readonly workload: StepKind;
-  /** Whether the step still has to end. */
+  /** Whether the run still requires this step to end. */
   readonly isOwed: () => boolean;
 }
 
-/** The client programs that run the workloads on one store. */
+/**
+ * The simulated client programs that run the workloads against one store, and the record of their
+ * writes.
+ */
 export class VirtualLoad implements Load {
   readonly ledger: Ledger;
   /** The number of steps that have succeeded. */
@@ -135,7 +138,7 @@ export class VirtualLoad implements Load {
 
   /**
    * Creates the programs' token if the store needs one, and deletes the keys that an earlier load
-   * has left in a restored store. It starts the quiet watch if the plan has a short history.
+   * has left in a restored store. It starts a `QuietWatch` if the nodes keep only a short history.
    */
   async prepare(job: Job): Promise<void> {
     const { application, plan, world } = this.#site;
@@ -170,7 +173,7 @@ export class VirtualLoad implements Load {
     this.#site.world.spawn(async () => await this.#quietWatch?.drain());
   }
 
-  /** Ends the programs. */
+  /** Kills the client programs. */
   end(): void {
     for (const user of this.#users) user.kill();
   }
@@ -222,7 +225,10 @@ export class VirtualLoad implements Load {
     });
   }
 
-  /** Runs the requests of one step, and judges their failure. Resolves to whether they succeeded. */
+  /**
+   * Runs the requests of one step, and fails the run if they end with an unacceptable error.
+   * Resolves to whether they succeeded.
+   */
   async #runStep(
     user: VirtualUser,
     { workload, requests }: { workload: StepKind; requests: () => Promise<unknown> },

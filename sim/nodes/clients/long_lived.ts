@@ -42,23 +42,30 @@ interface LongLivedClient {
   readonly name: string;
   readonly client: Client;
   readonly program: Program;
-  /** Whether a newer store runs at an endpoint that the client cannot have known as a member. */
+  /**
+   * Whether a later store than the client's first runs at one of its endpoints, which the client
+   * cannot have known as a member.
+   */
   readonly seesUnknownStore: () => boolean;
   /**
-   * Whether a write succeeded before the client connected to any stray, so it began at the real
-   * store.
+   * Whether a write succeeded before the client connected to any node of another store. If so, the
+   * client began at the real store.
    */
   hasBegunRight?: boolean;
-  /** The times at which its requests began. */
+  /** The times at which the client's requests began. */
   readonly startsMs: number[];
   last: Write | null;
 }
 
-/** Runs two clients, one over HTTP and one over WebSockets. */
+/**
+ * Runs two clients through all faults and disasters, one over HTTP and one over WebSockets. It
+ * checks that each keeps to its store, and moves to a store that replaces it (I69).
+ */
 export class LongLivedClients {
   /**
-   * Whether a disaster or a breach of Raft's assumptions is in progress. The clients then write
-   * more often, as they do while a stray runs, and are not restarted at random.
+   * Whether a disaster, or a mistake that breaks Raft's assumptions, is in progress. The clients
+   * then write more often, as they do while a node of another store runs, and are not restarted at
+   * random.
    */
   isBusy = false;
   readonly #operator: Operator;
@@ -74,7 +81,7 @@ export class LongLivedClients {
     this.#site = operator.site;
   }
 
-  /** Starts the programs. */
+  /** Starts the two clients. */
   start(): void {
     const { world } = this.#site;
     world.spawn(() => this.#live("HTTP"));
@@ -82,7 +89,7 @@ export class LongLivedClients {
     this.#observe();
   }
 
-  /** Ends the programs. */
+  /** Kills the two clients. */
   end(): void {
     this.#isOver = true;
     for (const { program } of this.#present.values()) program.process.kill({ isPowerCut: false });

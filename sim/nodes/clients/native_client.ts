@@ -30,8 +30,9 @@ export function connectOptionsOf(
   transport: "HTTP" | "WebSocket" = "HTTP",
 ): ConnectOptions & { readonly timers: Timers; readonly timeoutMs: number } {
   const { network, process, prng, endpoints, timeoutMs } = program;
-  // In Deno and Node, the client has a `fetch` that never resends, and sockets that stay open while
-  // it is idle. With those of a program it has neither. The simulator covers both cases.
+  // In Deno and Node, the client has its own `fetch` that never resends, and sockets that stay open
+  // while it is idle. If a program supplies its own `fetch` and WebSocket, the client has neither.
+  // The simulator covers both cases.
   const isNative = prng.chance(0.5);
   const kept = isNative ? { setReferenced() {} } : {};
   return {

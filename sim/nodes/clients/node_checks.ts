@@ -23,7 +23,7 @@
 // - I58 is not checked at a node that installs a snapshot meanwhile, or below cluster version 5.
 //   The node may then not find the write's outcome in its log.
 // - A node may refuse a stale read after a crash or an I/O error, after a stop with a full disk, on
-//   a directory that was ever damaged, or while its machine has a fault. It may lack its last
+//   a directory that was ever corrupted, or while its machine has a fault. It may lack its last
 //   state.
 // - A crash may lose the revisions of the last 1.5 seconds (`../site/past_state.ts`).
 
@@ -64,7 +64,10 @@ export function hasStayedUp({ store }: VirtualCluster, { machine, run }: Destina
     machine.expectedErrors.length === 0 && !machine.isStray;
 }
 
-/** Wraps a client in the checks of this file, and adds its responses to the trace. */
+/**
+ * Wraps a client so that its responses are checked against the state of its node (I57, I58), and
+ * are added to the trace.
+ */
 export function withNodeChecks(client: StoreClient, caller: Caller): StoreClient {
   const { site, name, program } = caller;
   const { isPlain, storeKeyOf } = client;

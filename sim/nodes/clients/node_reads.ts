@@ -3,12 +3,13 @@
 // The workloads seldom test this, because the client libraries send their reads to the leader,
 // whose own state is nearly always current. The rounds of this file write a key, and then read it
 // at every node, with programs that cannot leave their node. `load.ts` starts the rounds during a
-// storm, so some of those nodes are cut off, have just restarted or wrongly believe that they lead.
+// fault phase, so some of those nodes are cut off, have just restarted or wrongly believe that they
+// lead.
 //
 // A violation:
 // 1. A follower is cut off from the other members, but not from its clients.
 // 2. The leader acknowledges a write.
-// 3. The follower answers a read on a WebSocket from its own state.
+// 3. The follower serves a read on a WebSocket from its own state.
 //
 // Exceptions:
 // - A read may fail in the ways that `virtual_user.ts` accepts.
@@ -19,17 +20,20 @@ import { digestOf, type Ledger } from "../workloads/checkers/ledger.ts";
 import type { Prng } from "../world/prng.ts";
 import type { VirtualUser, VirtualUserOptions } from "./virtual_user.ts";
 
-/** The entry by which the plan of a run enables the rounds. */
+/** The optional feature of a run in which a key is written and then read at every node. */
 export const NODE_READS: Feature = {
   name: "node-reads",
   what: "after a write, clients read it at every node, on every transport",
   share: 0.6,
 };
 
-/** A protocol, and the transport that carries it. */
+/** A client protocol, and the transport that carries it. */
 export type ReadPath = Required<Pick<VirtualUserOptions, "protocol" | "transport">>;
 
-/** The paths by which a read reaches a node. The client of etcd's API always uses gRPC. */
+/**
+ * The combinations of protocol and transport by which a read can reach a node. The client of etcd's
+ * API always uses gRPC.
+ */
 export const READ_PATHS: readonly ReadPath[] = [
   { protocol: "native", transport: "HTTP" },
   { protocol: "native", transport: "WebSocket" },
@@ -40,22 +44,27 @@ export const READ_PATHS: readonly ReadPath[] = [
   { protocol: "etcd", transport: "HTTP" },
 ];
 
-/** The parts of a load that the rounds use. */
+/** The parts of a `VirtualLoad` that `NodeReads` uses. */
 export interface NodeReadsContext {
   readonly ledger: Ledger;
   readonly prng: Prng;
   /** Starts a client program. */
   addUser(options: Partial<VirtualUserOptions>): VirtualUser;
-  /** Runs requests of a program, and judges their failure. Resolves to whether they succeeded. */
+  /**
+   * Runs requests of a program, and fails the run if they end with an unacceptable error. Resolves
+   * to whether they succeeded.
+   */
   runStep(user: VirtualUser, requests: () => Promise<unknown>): Promise<boolean>;
 }
 
-/** The mean time between two rounds. */
+/** The mean time between two rounds, each of which writes a key and reads it at every node. */
 const ROUND_MS = 1_200;
 
 const KEY = "data/node-reads";
 
-/** The rounds of one load. */
+/**
+ * Repeatedly writes a key and then reads it at every node, to check that each node shows the write.
+ */
 export class NodeReads {
   readonly #site: VirtualCluster;
   readonly #context: NodeReadsContext;
@@ -68,13 +77,19 @@ export class NodeReads {
     this.#context = context;
   }
 
-  /** Runs a round now and then. The load calls it with each of its requests. */
+  /**
+   * Starts a round of a write and reads, about once in `ROUND_MS`. `VirtualLoad` calls it at each
+   * step.
+   */
   async act(): Promise<void> {
     if (!this.#context.prng.chance(this.#site.plan.requestMs / ROUND_MS)) return;
     await Promise.all([this.#runRound("native"), this.#runRound("denoKv")]);
   }
 
-  /** Deno KV has keys of its own, so each of the two writers has its own readers. */
+  /**
+   * Writes a key with a client of `protocol`, and reads it at every node. Deno KV has keys of its
+   * own, so each of the two writers has its own readers.
+   */
   async #runRound(protocol: "native" | "denoKv"): Promise<void> {
     const { ledger, prng, runStep } = this.#context;
     const endpoints = [...this.#site.machines].map(({ url }) => url);

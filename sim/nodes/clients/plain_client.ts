@@ -38,7 +38,7 @@ export function plainClientOf({ network, process, endpoints, ...options }: Progr
   return new PlainClient({ ...options, url: endpoints[0]!, timers: timersOf(process), send });
 }
 
-/** The client of one node. */
+/** A minimal client of the HTTP API. Like `curl`, it talks to one node and never retries. */
 export class PlainClient implements StoreClient {
   readonly isPlain = true;
   readonly #options: PlainOptions;

@@ -35,12 +35,18 @@ interface Keys {
   readonly matches: (key: string) => boolean;
   /** The revision at which the watch resumes; 0 until it is created. */
   next: number;
-  /** The number of changes whose revision is unknown: failed or unfinished writes, and expiries. */
+  /**
+   * The number of changes to the watched keys whose revision is unknown: failed or unfinished
+   * writes, and expiries.
+   */
   doubts: number;
   checker?: WatchChecker;
 }
 
-/** Watches a prefix through compactions and restarts. After a cancellation it uses a new prefix. */
+/**
+ * Runs an etcd watch on a prefix that seldom changes, through compactions and restarts, and checks
+ * that it misses no event. After a node cancels the watch, it starts one on a new prefix.
+ */
 export class QuietWatch {
   readonly #site: VirtualCluster;
   readonly #program: Program;
@@ -49,7 +55,7 @@ export class QuietWatch {
   #count = 0;
   /** Whether the cluster had the version with resumable watches when the watch was created. */
   #isResumable = false;
-  /** Ends the present connection. */
+  /** Ends the watch's current connection. */
   #leave = new AbortController();
   #isDraining = false;
   #destination: Destination | null = null;
@@ -203,5 +209,5 @@ export class QuietWatch {
     judgeError(this.#site, error, { who: "the quiet watch", rule: "watch" });
 }
 
-/** The time after the last fault in which the watch must catch up. */
+/** The time after the last fault within which the watch must have received all events. */
 const DRAIN_MS_MAX = 40_000;

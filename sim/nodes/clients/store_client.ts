@@ -6,7 +6,7 @@ import type { Prng } from "../world/prng.ts";
 import type { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
 
-/** A key with a number as its value. */
+/** A key with a number as its value, as a simulated client has read it. */
 export interface Entry {
   readonly key: string;
   readonly value: number;
@@ -16,7 +16,7 @@ export interface Entry {
   readonly revision: number;
 }
 
-/** The number of keys that a read has shown at a revision. */
+/** The result of counting the keys with a prefix, and the revision at which they were counted. */
 export interface Count {
   readonly count: number;
   readonly revision: number;
@@ -43,7 +43,10 @@ export type WatchMessage =
   | { readonly kind: "progress"; readonly revision: number }
   | WatchedChange;
 
-/** A client. Its requests reject with a {@linkcode Failure}, or with the client's own `KvError`. */
+/**
+ * The interface through which workloads use a client of any protocol. Its requests reject with a
+ * {@linkcode Failure}, or with the client's own `KvError`.
+ */
 export interface StoreClient {
   /**
    * Returns the key that the store uses for a client's key. It is absent if the two are the same.
@@ -73,7 +76,10 @@ export interface StoreClient {
     | undefined;
 }
 
-/** The seconds for which a lock outlives its holder, and the longest wait for it. */
+/**
+ * The options of a lock: `ttl` is the seconds for which it outlives its holder, and `timeoutMs` is
+ * the longest wait to acquire it.
+ */
 export interface LockOptions {
   readonly ttl: number;
   readonly timeoutMs: number;
@@ -87,7 +93,7 @@ export interface Hold {
   put(key: string, value: number): Promise<FencedWrite | null>;
 }
 
-/** A write under a lock. */
+/** A write that succeeded under a lock. */
 export interface FencedWrite {
   /** The fencing token of the holder. */
   readonly token: number;
@@ -109,7 +115,10 @@ export class Failure extends Error {
   }
 }
 
-/** Returns the failure of a request whose connection broke, or whose time is up. */
+/**
+ * Returns the `Failure` for a request that got no response, because its connection broke or it
+ * timed out.
+ */
 export function noResponse(error: unknown): Failure {
   return new Failure({ code: "no_response", outcome: "unknown", message: String(error) });
 }
@@ -121,7 +130,7 @@ export interface Program {
   readonly prng: Prng;
   /** The URLs of the nodes that the program knows. A plain client uses only the first. */
   readonly endpoints: readonly string[];
-  /** Its bearer token, if it needs one. */
+  /** The program's bearer token, if it needs one. */
   readonly token?: string | undefined;
   /** The timeout of each request. */
   readonly timeoutMs: number;

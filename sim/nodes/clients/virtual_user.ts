@@ -35,18 +35,21 @@ export interface VirtualUserOptions extends Pick<Program, "endpoints" | "token" 
   readonly name: string;
   readonly protocol: keyof typeof PROTOCOLS | "etcd";
   readonly discover: boolean;
-  /** The transport of its client libraries; random if not given. `direct` needs one endpoint. */
+  /**
+   * The transport of the program's client libraries; random if not given. `direct` needs one
+   * endpoint.
+   */
   readonly transport?: "HTTP" | "WebSocket" | "direct";
 }
 
-/** The addresses of the machines on which users run. */
+/** The IP addresses of the machines on which the simulated client programs run. */
 export const USER_ADDRESSES: readonly string[] = ["10.1.0.1", "10.1.0.2", "10.1.0.3"];
 
 /**
- * A process that never receives a response from another store, since the checkers know only one
- * history. A node of another store is called a stray. `VirtualUser` refuses connections to known
- * strays, and this process dies if a node that it has reached turns out to be one. The clients in
- * `long_lived.ts` test contact with strays instead.
+ * A client process that never receives a response from another store, since the checkers know only
+ * one history. A node of another store is called a stray. `VirtualUser` refuses connections to
+ * known strays, and this process dies if a node that it has reached turns out to be one. The
+ * clients in `long_lived.ts` test contact with strays instead.
  */
 class LoyalProcess extends Process {
   readonly #site: VirtualCluster;

@@ -27,7 +27,7 @@ import { REQUEST_MS, WRITTEN } from "./requests.ts";
  * takes about 2 ms, some 25 times as long as usual.
  */
 const WORK_MS = 0.25;
-/** About twice what three nodes can serve. */
+/** The rate of the flood of writes. It is about twice what three nodes can serve at `WORK_MS`. */
 const WRITES_PER_SECOND = 1_700;
 const FLOOD_MS = 8_000;
 const CONNECTIONS_PER_NODE = 10;
@@ -43,7 +43,10 @@ export interface FloodOutcomes {
   unknown: number;
 }
 
-/** Floods a healthy cluster, and checks its leases, its term and the outcomes. */
+/**
+ * Overloads a healthy cluster with writes. Checks that no lease is lost, that the term does not
+ * change, and that the reported outcomes of the writes are true (I90).
+ */
 export async function checkFlood(operator: Operator): Promise<FloodOutcomes> {
   const { site, site: { world, store, plan } } = operator;
   const members = [...site.members];

@@ -30,7 +30,10 @@ import { type Outcomes, REQUEST_MS } from "./requests.ts";
 
 const INTERFACES = ["HTTP", "WebSocket", "Deno KV"] as const;
 
-/** The timeout of a patient write. The extra second allows for opening a connection. */
+/**
+ * The timeout of the writes that must succeed although the cluster is slow. It exceeds a node's
+ * default timeout by a second, which allows for opening a connection.
+ */
 const PATIENT_MS = REQUEST_MS + 1_000;
 
 /** The mean time between two writes of all programs. */
@@ -59,7 +62,10 @@ interface Write {
   readonly outcome: Outcome | "applied";
 }
 
-/** The writing programs of one run. */
+/**
+ * Client programs that write while the cluster is slow, and the check that their reported outcomes
+ * are true.
+ */
 export class Programs {
   readonly #operator: Operator;
   readonly #writers: Writer[] = [];
@@ -71,8 +77,8 @@ export class Programs {
   }
 
   /**
-   * Starts the programs. Each patient one writes once to open its session, which costs an extra
-   * write that must not count against a later timeout.
+   * Starts the programs. Each one whose writes must succeed (`isPatient`) first writes once to open
+   * its session, because that costs an extra write which must not count against a later timeout.
    */
   async start(core: readonly Machine[]): Promise<void> {
     const { world, network, members } = this.#operator.site;
@@ -94,7 +100,8 @@ export class Programs {
   }
 
   /**
-   * Writes for a while. Returns the number of successes, and the failures of the patient programs.
+   * Writes for `durationMs`. Returns the number of successes, and the failures of those programs
+   * whose writes must succeed.
    */
   async write(durationMs: number): Promise<Outcomes> {
     const { world } = this.#operator.site;
@@ -109,7 +116,7 @@ export class Programs {
     return outcomes;
   }
 
-  /** Ends the programs. */
+  /** Kills the programs. */
   end(): void {
     for (const { process } of this.#writers) process.kill({ isPowerCut: false });
   }

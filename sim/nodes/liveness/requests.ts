@@ -22,7 +22,7 @@ const PAUSE_MS = 150;
  */
 const TEXT = "w".repeat(1_000);
 
-/** The outcomes of some requests. */
+/** The number of requests that succeeded, and a description of each failure. */
 export interface Outcomes {
   succeeded: number;
   readonly failures: string[];

@@ -58,7 +58,7 @@ const ROUND_MS = 20_000;
 /** The mean time between two steps of the workloads. */
 const STEP_MS = 600;
 
-/** Returns the plan of a seed. */
+/** Derives the plan of a run with lasting slowness from its seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   const plan = drawPlan(seed, FEATURES, limits);
   return {

@@ -6,7 +6,7 @@ import type { Feature } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 
-/** Everything that the plan of a run may allow. */
+/** The kinds of slowness and faults that the plan of a run may enable. */
 export const FEATURES: readonly Feature[] = [
   { name: "slow-disks", what: "syncs in the core take up to 1.5 s", share: 0.75 },
   { name: "equal-disks", what: "all disks of the core are equally slow", share: 0.5 },
@@ -30,11 +30,15 @@ export const FEATURES: readonly Feature[] = [
 
 const FATES = ["hung-disk", "bad-disk", "bad-link", "dead-node"] as const;
 
-/** The fault of a machine outside the core. */
+/**
+ * The fault of a machine outside the core, the majority whose slowness stays within the promised
+ * limits.
+ */
 export type Fate = typeof FATES[number];
 
 /**
- * The highest mean duration of a sync in the core. A single sync takes up to 1.5 times the mean.
+ * The highest mean duration of a sync on the machines that must keep serving (the core). A single
+ * sync takes up to 1.5 times the mean.
  */
 const SYNC_MS_MAX = 1_000;
 
@@ -45,12 +49,15 @@ const SYNC_MS_MAX = 1_000;
 const QUICK_SYNC_MS_MAX = 60;
 
 /**
- * The longest one-way delay of a link in the core. A round trip has four such delays, since it
- * crosses the links of both machines twice.
+ * The longest one-way delay on the link of a machine that must keep serving. A round trip has four
+ * such delays, since it crosses the links of both machines twice.
  */
 const DELAY_MS_MAX = 70;
 
-/** The slowness of one run. */
+/**
+ * Chooses and applies the lasting slowness of each disk and link in one run. `core` is the majority
+ * that stays within the promised limits, and must keep serving.
+ */
 export class Slowness {
   readonly core: readonly Machine[];
   readonly #fates = new Map<Machine, Fate>();

@@ -17,7 +17,10 @@ import type { Machine } from "../site/machine.ts";
 import { Process } from "../world/process.ts";
 import { WRITTEN } from "./requests.ts";
 
-/** The `ttl` is long enough for a renewal to wait out an election on slow disks. */
+/**
+ * The options of the lock for which the programs queue. Its `ttl` is long enough for a renewal to
+ * wait out an election on slow disks.
+ */
 const LOCK = { ttl: 120 };
 const REQUEST_MS = 60_000;
 
@@ -33,7 +36,10 @@ interface Waiter {
   hasHeldLock: boolean;
 }
 
-/** The waiting programs of one run. */
+/**
+ * Client programs that each watch a prefix and queue for one lock. They must make progress while
+ * the cluster is slow.
+ */
 export class Waiters {
   readonly #operator: Operator;
   readonly #waiters: readonly Waiter[];

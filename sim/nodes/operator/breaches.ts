@@ -1,8 +1,8 @@
-// The mistakes that break Raft's assumptions: "A deleted, outdated or cloned directory" in
-// docs/operations.md. Acknowledged writes may be lost, so each of them ends its run.
-// `../checks/last_copy.ts` and `../checks/strays.ts` check I72 and I70 afterwards.
+// The mistakes that break Raft's assumptions, which the code calls breaches: "A deleted, outdated
+// or cloned directory" in docs/operations.md. Acknowledged writes may be lost, so each of them ends
+// its run. `../checks/last_copy.ts` and `../checks/strays.ts` check I72 and I70 afterwards.
 //
-// I72: If all disks are set back, the newer backups stay, and `health` is critical about them.
+// I72: If all disks are rolled back, the newer backups stay, and `health` is critical about them.
 //
 // I73: A removed member exits once it reaches a member, even while it has a leader.
 //
@@ -26,7 +26,10 @@ import { runHealth } from "./health.ts";
 import { type Job, orFailure, type Procedure } from "./operator.ts";
 import { remove, shutDown } from "./repair.ts";
 
-/** The procedures that break Raft's assumptions. */
+/**
+ * The operator's mistakes that break Raft's assumptions, such as starting a node on an old copy of
+ * its disk.
+ */
 export const BREACHES: readonly Procedure[] = [
   {
     name: "old-disk",
@@ -48,7 +51,7 @@ export const BREACHES: readonly Procedure[] = [
   },
 ];
 
-/** The errors with which a node reports a breach. */
+/** The errors with which a node exits when it detects that Raft's assumptions were broken. */
 const REPORTS = [
   "LogSetBackError",
   "StateDivergedError",
@@ -76,7 +79,8 @@ async function setBackOne(job: Job): Promise<void> {
   victim.mount(volume);
   for (const machine of [victim, ...lagging]) machine.start();
   await job.pause(1_000, 4_000);
-  // After two snapshots, a leader has no entries left to compare with those of a witness.
+  // After two snapshots, a leader has no entries left to compare with those of a node that still
+  // holds the lost writes.
   for (let rounds = prng.pick([0, 1, 3, 3])!; rounds > 0; rounds--) {
     keys.push(...await writeAt(job, victim));
     await Promise.all(
@@ -163,7 +167,9 @@ async function checkExit(
   }
 }
 
-/** Tries to write some new keys through a node, and returns them. */
+/**
+ * Tries to write some new keys through a node. Returns all their names, even if a write has failed.
+ */
 async function writeAt({ site, operator }: Job, machine: Machine): Promise<string[]> {
   const prefix = `breach/${machine.name}/${Math.floor(site.world.nowMs)}/`;
   const keys = Array.from({ length: 8 }, (_, at) => prefix + at);
@@ -172,7 +178,7 @@ async function writeAt({ site, operator }: Job, machine: Machine): Promise<strin
   return keys;
 }
 
-/** The value of each such key. Eight of them fill a segment of the log. */
+/** The value that `writeAt` gives each key. Eight of them fill a segment of the log. */
 const VALUE = "x".repeat(2_500);
 
 function cutBetween(one: readonly Machine[], other: readonly Machine[]): Cut {

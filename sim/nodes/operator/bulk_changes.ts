@@ -20,7 +20,7 @@ import { listEntries } from "../clients/native_client.ts";
 import { Failure, noResponse, timersOf } from "../clients/store_client.ts";
 import type { Job, Procedure } from "./operator.ts";
 
-/** The procedures that change many keys. */
+/** The operator procedures that change many keys: a rollback and an import. */
 export const BULK_PROCEDURES: readonly Procedure[] = [
   {
     name: "rollback",
@@ -85,12 +85,12 @@ async function tryLock(kv: Client, key: string): Promise<boolean> {
 }
 
 /**
- * The number of transactions in flight. It is lower than the command's, so that a small file needs
- * several rounds.
+ * The number of transactions that an import has in flight. It is lower than that of
+ * `raftkv import`, so that a small file needs several rounds.
  */
 const IMPORT_CONCURRENCY = 4;
 
-/** The number of keys in the file. They do not all fit into the transactions in flight. */
+/** The number of keys in the imported file. They do not all fit into the transactions in flight. */
 const IMPORTED_KEYS = 700;
 
 async function importFile(job: Job): Promise<void> {
@@ -127,7 +127,7 @@ async function importFile(job: Job): Promise<void> {
   const missing = pairs.find(({ place }) => entries[place]?.value !== place);
   if (missing !== undefined) world.fail("imported", `An import has left out ${missing.pair.key}`);
   world.hit("an import ends");
-  // A few imports would fill the quota, and only a run with that fault makes room again.
+  // A few imports would fill the quota, and only the `quota` procedure would free space again.
   await job.retry("the deletion", () => operator.command((kv) => kv.deletePrefix(prefix)));
 }
 

@@ -1,7 +1,7 @@
-// Damages the data directory of a member, and follows "Damage" in the manual.
+// Corrupts the data directory of a member, and follows "Damage" in the manual.
 //
-// I59, I61: The member repairs itself from its peers, or exits with an error that names the damage.
-// The operator then replaces it.
+// I59, I61: The member repairs itself from its peers, or exits with an error that names the
+// corruption. The operator then replaces it.
 //
 // A violation:
 // 1. A bit flips in the snapshot of a member that is off.
@@ -9,8 +9,8 @@
 // 3. It neither gets one nor exits, so the procedure never ends.
 //
 // Exceptions:
-// - The run accepts an exit in place of a repair, since some damage cannot be repaired. It requires
-//   the repair only if snapshots alone are damaged and the node knows its peers.
+// - The run accepts an exit in place of a repair, since some corruption cannot be repaired. It
+//   requires the repair only if snapshots alone are corrupt and the node knows its peers.
 
 import { StoredFiles } from "@raftkv/sim";
 import { DATA, type Machine } from "../site/machine.ts";
@@ -18,7 +18,10 @@ import type { Prng } from "../world/prng.ts";
 import type { Job, Procedure } from "./operator.ts";
 import { giveUp, shutDown, startEmpty, untilVoter } from "./repair.ts";
 
-/** The procedure that damages a stopped member during a storm. */
+/**
+ * The procedure that corrupts the files of a stopped member while other faults go on, and then
+ * waits for its repair or replaces it.
+ */
 export const DAMAGED_DISK: Procedure = {
   name: "damaged-disk",
   what: "a member's log, snapshots or records are damaged while it is off",
@@ -44,8 +47,8 @@ export const DAMAGED_DISK: Procedure = {
 };
 
 /**
- * The procedure that damages the leader's snapshot. It needs an idle store, because further writes
- * would soon replace the snapshot.
+ * The procedure that corrupts the leader's snapshot just before a member needs it. It requires an
+ * idle store, because further writes would soon replace the snapshot.
  */
 export const ROTTEN_SNAPSHOT: Procedure = {
   name: "rotten-snapshot",
@@ -73,7 +76,10 @@ export const ROTTEN_SNAPSHOT: Procedure = {
   },
 };
 
-/** The kinds of damage. Each function returns the names of the files that it has damaged. */
+/**
+ * The ways to corrupt a data directory. Each function returns the names of the files that it has
+ * changed or removed.
+ */
 const HARMS = [
   flipBits,
   flipBits,
@@ -86,12 +92,18 @@ const HARMS = [
 
 const SECTOR_BYTES = 512;
 
-/** Whether a node finds other members without its log. The first node of a grown cluster does not. */
+/**
+ * Whether a node can find other members without its log. A node that bootstrapped the cluster alone
+ * cannot, because its settings name no other member.
+ */
 function knowsPeers(machine: Machine): boolean {
   return machine.flags["cluster"]?.includes(",") || namesOn(machine, "joining").length > 0;
 }
 
-/** Starts a damaged member, and waits for its repair. It is replaced if it exits with code 5, 7 or 8. */
+/**
+ * Starts a member with a corrupt data directory, and waits for its repair. The operator replaces it
+ * if it exits with code 5, 7 or 8.
+ */
 async function startAndRepair(job: Job, machine: Machine): Promise<void> {
   machine.start();
   const isWhole = () => !!machine.run?.status?.leaderId && !machine.run.lacksData;
@@ -106,8 +118,8 @@ async function startAndRepair(job: Job, machine: Machine): Promise<void> {
 }
 
 /**
- * Flips bits in the files. It spares the last batch of the log, whose damage looks like a torn
- * write (storage/FORMAT.md).
+ * Flips bits in a machine's log and snapshots. It spares the last batch of the log, where
+ * corruption looks like a torn write (storage/FORMAT.md).
  */
 function flipBits({ drive, past }: Machine, prng: Prng): string[] {
   const files = new StoredFiles(drive.files, DATA);

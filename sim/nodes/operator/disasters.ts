@@ -5,7 +5,7 @@
 // advice while the store has all its data.
 //
 // A violation:
-// 1. All members start without their volumes, found an accidental store, and back it up.
+// 1. All members start without their volumes, bootstrap a new store by accident, and back it up.
 // 2. The volumes return, and the real store serves again.
 // 3. `health` advises to restore the backup of the accidental store.
 //
@@ -30,16 +30,19 @@ import { recover } from "./recover.ts";
 import { loseData, shutDown } from "./repair.ts";
 import { chooseScheduled, restoreAll } from "./restore.ts";
 
-/** The loss of a store whose members agree, and the procedure that leads to the next store. */
+/**
+ * The real or apparent loss of a whole store, with the operator's steps that lead to a serving
+ * store again. It begins only once all members have the same state.
+ */
 export interface Disaster extends Feature {
   /**
-   * Resolves once the new store's members run, to the last revision that it has kept of the old
-   * one.
+   * Resolves once the new store's members run. The result is the last revision of the old store
+   * that the new one has kept.
    */
   run(job: Job): Promise<number>;
 }
 
-/** The disasters. */
+/** The ways in which a run can lose its whole store, each with the operator's response. */
 export const DISASTERS: readonly Disaster[] = [
   {
     name: "restore",
@@ -67,7 +70,10 @@ export const DISASTERS: readonly Disaster[] = [
   },
 ];
 
-/** Whether wrong clocks may have confused the order of two stores. */
+/**
+ * Whether a clock has been wrong, so that the dates of backups may put two stores in the wrong
+ * order.
+ */
 function mayMisdateStores({ site }: Job): boolean {
   return site.wrongClocks.size > 0;
 }
@@ -117,7 +123,10 @@ async function restore(job: Job): Promise<number> {
   return backup.revision;
 }
 
-/** Starts all members empty, and returns their volumes one by one. A restore may follow. */
+/**
+ * Starts all members on empty directories, as if their volumes were not mounted, and then brings
+ * the volumes back one by one. A restore from a backup may follow.
+ */
 async function forgetVolumes(job: Job): Promise<number> {
   const { site, operator, prng } = job;
   const members = prng.shuffled(site.members);

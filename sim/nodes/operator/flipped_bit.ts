@@ -22,7 +22,10 @@ import { runHealth } from "./health.ts";
 import type { Job, Procedure } from "./operator.ts";
 import { shutDown, startEmpty, untilVoter } from "./repair.ts";
 
-/** The time in which a small store finds a difference: one pause between rounds, and an election. */
+/**
+ * The time within which the members of a small store must detect that their contents differ. It
+ * allows for one pause between two comparisons, and an election.
+ */
 const FINDING_MS_MAX = 9_000;
 
 const KEY = "balance";
@@ -40,7 +43,8 @@ export const FLIPPED_BIT: Procedure = {
     const victim = job.take("lose");
     if (victim === undefined) return;
     if (victim.run!.node!.service.clusterVersion < STATE_VERSIONS.contentHashes) return;
-    // The pause after a round grows with its work. A round at full speed restores the shortest one.
+    // The pause after a comparison grows with the time that it took. One at full speed restores the
+    // shortest pause.
     if (site.begun.has("slow-cpu")) {
       await victim.run!.node!.api.admin.compareContents({ timeoutMs: FINDING_MS_MAX });
     }
@@ -94,7 +98,10 @@ async function checkFinding(job: Job, isExpected: boolean): Promise<void> {
   if (isFound !== isExpected) fail(job, `health finds ${JSON.stringify(findings)}`);
 }
 
-/** Lets the backups rotate, and checks that each machine still has one of its earlier ones. */
+/**
+ * Waits for the scheduled backups to rotate, and checks that each machine still has one of its last
+ * two backups from before.
+ */
 async function checkBackupsStay(
   job: Job,
   machines: readonly Machine[],

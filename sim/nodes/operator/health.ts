@@ -26,7 +26,7 @@ export async function runHealth(
   return findings;
 }
 
-/** Whether a finding says that the endpoints are not one store. */
+/** Whether a finding of `raftkv health` says that the endpoints belong to more than one store. */
 export function isAboutTwoStores({ level, problem }: Finding): boolean {
   return level === "critical" && /belong to \d stores|leaders each confirm/.test(problem);
 }

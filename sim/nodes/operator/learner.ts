@@ -36,7 +36,10 @@ export const LOST_LEARNER: Procedure = {
   },
 };
 
-/** Lets a machine join, and returns its member once the cluster knows its directory. */
+/**
+ * Starts a machine with `--join`, and returns its entry in the member list once the cluster has
+ * recorded the id of its data directory.
+ */
 async function startEmpty(
   job: Job,
   machine: Machine,

@@ -19,7 +19,10 @@ import { Failure, noResponse } from "../clients/store_client.ts";
 import { shutDown, startEmpty, untilVoter } from "./repair.ts";
 import { type Backup, type Job, orFailure, type Procedure } from "./operator.ts";
 
-/** The procedures of maintenance. */
+/**
+ * The operator's routine procedures: a rolling restart, a leadership transfer, a backup, and
+ * filling and clearing the store.
+ */
 export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
   {
     name: "rolling-restart",
@@ -83,7 +86,10 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
   },
 ];
 
-/** Saves a backup by command, and checks that it has all that was acknowledged before. */
+/**
+ * Downloads a backup as the operator, and checks that it has every write that was acknowledged
+ * before.
+ */
 export async function saveBackup(job: Job): Promise<Backup> {
   const { operator, site } = job;
   const least = operator.acknowledgedRevision();
@@ -105,7 +111,9 @@ export async function saveBackup(job: Job): Promise<Backup> {
   return backup;
 }
 
-/** Reads a backup with every check of a restore. */
+/**
+ * Loads a backup with all the checks that a restore makes, and returns its revision and stale flag.
+ */
 export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
   const { summary: { header } } = await loadBackupFrom(ReadableStream.from([bytes]), "backup");
   return { bytes, revision: header.revision, isStale: header.isStale === true };
@@ -118,20 +126,20 @@ const BALLAST = "ballast/";
 const BALLAST_VALUE = "x".repeat(100_000);
 const SMALL_QUOTA_BYTES = 1_048_576;
 
-/** Makes room in a full store, as its refusal advises. */
+/** Deletes the filler keys with which the `quota` procedure has filled the store, to free space. */
 export async function deleteBallast(job: Job): Promise<void> {
   const remove = () => job.operator.command((kv) => kv.deletePrefix(BALLAST));
   await job.retry("the deletion of the ballast", remove);
 }
 
-/** Writes ballast until the store refuses it, or has more than `sizeBytes` of it. */
+/** Writes large filler values until the store refuses one, or holds more than `sizeBytes` of them. */
 async function fill(job: Job, sizeBytes: number): Promise<void> {
   for (let count = 0; count * BALLAST_VALUE.length <= sizeBytes; count++) {
     if (!await maybePut(job, { key: BALLAST + count, value: BALLAST_VALUE })) return;
   }
 }
 
-/** Repeats a write until the store takes it, or refuses it for its quota. Returns whether it took it. */
+/** Retries a write until it succeeds or fails with `quota_exceeded`. Returns whether it succeeded. */
 function maybePut(
   job: Job,
   { key, value }: { readonly key: string; readonly value: string | number },

@@ -35,7 +35,7 @@ import {
 
 const MEMBERS_MAX = 5;
 
-/** The procedures that change the members. */
+/** The operator procedures that add, remove, replace, move or clone members. */
 export const MEMBER_PROCEDURES: readonly Procedure[] = [
   {
     name: "lost-disk",
@@ -166,7 +166,10 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
   },
 ];
 
-/** Lets the planned members join the founder, one after the other. */
+/**
+ * Lets the planned number of new machines join the cluster's single initial member, one after the
+ * other.
+ */
 export async function grow(job: Job): Promise<void> {
   const { members, plan } = job.site;
   for (let count = 0; count < plan.joiners; count++) members.add(await join(job, {}));
@@ -192,7 +195,7 @@ function moveTo(machine: Machine, address: string): void {
   machine.flags = { ...machine.flags, advertise: machine.url };
 }
 
-/** Empties the data directory of a running node, and waits for its end. */
+/** Empties the data directory of a running node, and checks that the node exits in time (I65). */
 async function deleteUnderNode(job: Job, machine: Machine): Promise<void> {
   const { site: { world } } = job;
   const run = machine.run!;
@@ -210,7 +213,10 @@ async function deleteUnderNode(job: Job, machine: Machine): Promise<void> {
 /** The time in which a healthy node must notice that its directory is empty. */
 const NOTICE_MS_MAX = 5_000;
 
-/** Puts the disk of a member into a machine that stays off for now. */
+/**
+ * Kills a member, and copies its data directory to a new machine that stays off for now. Returns
+ * the new machine.
+ */
 function keepDisk({ site }: Job, machine: Machine): Machine {
   const former = site.addMachine();
   machine.kill();
@@ -254,7 +260,10 @@ async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
   site.retire(machine);
 }
 
-/** Whether a running node has neither a store id nor a directory in common with the present members. */
+/**
+ * Whether a removed node cannot verify that the current members are its cluster, and so need not
+ * exit. That is so if it has no store id, and knows the data directory of none of them.
+ */
 function lacksProof({ site }: Job, { run, configuration }: Machine): boolean {
   if (!run?.node || run.node.service.clusterVersion >= STATE_VERSIONS.storeId) return false;
   const known = configuration!.members.flatMap(({ incarnation }) => incarnation ?? []);

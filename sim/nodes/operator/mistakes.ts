@@ -1,21 +1,21 @@
 // The operator's mistakes that affect one member. A majority keeps its data, so every invariant
-// holds.
+// holds. The "founder" is the node that bootstrapped the cluster alone, before the others joined.
 //
 // I56: A member whose volume returns does not exit while it is still a voter.
 //
-// I68: With `--heal on`, an emptied founder heals, and founds no store beside peers that serve. A
-// member that was restored alone does not exit.
+// I68: With `--heal on`, a founder that has lost its data heals, and bootstraps no new store beside
+// peers that serve. A member that was restored alone does not exit.
 //
 // A violation:
 // 1. The first node of a grown cluster loses its disk, while the others serve.
 // 2. It starts with `--heal on` and its old settings, which name no other member.
-// 3. It founds a new store before its peers have dialled it, which breaks I68.
+// 3. It bootstraps a new store before its peers have dialled it, which breaks I68.
 //
 // Exceptions:
 // - A member that was restored alone may exit once another node has joined its store and replaced
 //   it.
-// - Healing is checked only without faults. A founder that its peers cannot reach may found a
-//   store, and must yield later (`../checks/strays.ts`).
+// - Healing is checked only without faults. A founder that its peers cannot reach may bootstrap a
+//   store, and must exit later (`../checks/strays.ts`).
 
 import { checkMajority } from "../checks/majority.ts";
 import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
@@ -27,7 +27,7 @@ import type { Job, Procedure } from "./operator.ts";
 import { correctUrls, isVoterIn, loseData, shutDown, untilVoter } from "./repair.ts";
 import { maybeRestore } from "./restore.ts";
 
-/** The mistakes that affect one member. */
+/** The operator's mistakes that affect only one member, such as starting it without its volume. */
 export const MISTAKES: readonly Procedure[] = [
   {
     name: "forgotten-volume",
@@ -97,7 +97,10 @@ function startWithOldSettings(job: Job, machine: Machine): void {
   machine.start();
 }
 
-/** Leaves a node alone for a while. The others must serve beside it. */
+/**
+ * Lets a wrongly started node run for a while. If it runs as a separate store, this checks that a
+ * majority of the real store still serves.
+ */
 async function overlook(job: Job, machine: Machine): Promise<void> {
   await job.pause(300, 8_000);
   if (machine.isStray && machine.run !== null) await checkMajority(job.operator, job.prng);
@@ -105,7 +108,9 @@ async function overlook(job: Job, machine: Machine): Promise<void> {
 }
 
 /**
- * Starts a member on its old volume. It is still a voter, unless the empty node has replaced it.
+ * Restarts a member on its old volume. It must be a voter again, unless the empty node that ran
+ * meanwhile has replaced it. In that case it must exit, and the operator makes the host a voter
+ * anew.
  */
 export async function bringBack(
   job: Job,
@@ -139,7 +144,10 @@ export async function bringBack(
   job.operator.inRepair.delete(machine);
 }
 
-/** Empties a founder while no fault lasts. If its peers serve, it must not found a store. */
+/**
+ * Restarts the node that bootstrapped the cluster on an empty directory, while there are no faults.
+ * If its peers serve, it must heal, and not bootstrap a second store.
+ */
 async function checkHealing(job: Job, founder: Machine): Promise<void> {
   const { site, operator } = job;
   const { world } = site;
@@ -154,7 +162,10 @@ async function checkHealing(job: Job, founder: Machine): Promise<void> {
   });
 }
 
-/** Empties a founder whose firewall opens to the other nodes only after it has founded a store. */
+/**
+ * Restarts the node that bootstrapped the cluster on an empty directory, behind a firewall. Its
+ * peers can reach it only after it has had time to bootstrap a second store.
+ */
 async function startUnheard(job: Job, founder: Machine): Promise<void> {
   const { site, operator, prng } = job;
   const others = [...site.machines].filter((each) => each !== founder).map(({ address }) =>
@@ -179,7 +190,10 @@ async function startUnheard(job: Job, founder: Machine): Promise<void> {
   if (prng.chance(0.5)) await checkMajority(operator, prng);
 }
 
-/** Whether a founder has not received its first entries. It then looks like an emptied one. */
+/**
+ * Whether an initial member has not received its first entries yet. It then looks like a member
+ * that has lost its data.
+ */
 function isEmptyFounder({ isStray, configuration }: Machine): boolean {
   if (isStray || configuration === null) return false;
   return configuration.members.every(({ incarnation }) => incarnation === undefined);

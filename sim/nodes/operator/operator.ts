@@ -17,9 +17,12 @@ import type { Prng } from "../world/prng.ts";
 import { HttpClient } from "../world/fetch.ts";
 import { Process } from "../world/process.ts";
 
-/** A procedure of the manual. */
+/**
+ * Something that the simulated operator does, usually by following the manual, such as replacing a
+ * member.
+ */
 export interface Procedure extends Feature {
-  /** The sum of its fixed pauses, which do not count against its time limit. */
+  /** The sum of the procedure's fixed pauses, which do not count against its time limit. */
   readonly pausesMs?: number;
   /** Runs the procedure. It does nothing if the state of the cluster does not allow it. */
   run(job: Job): Promise<void>;
@@ -29,18 +32,24 @@ export interface Procedure extends Feature {
 export interface Backup {
   readonly bytes: Uint8Array;
   readonly revision: number;
-  /** Whether it is marked as possibly stale. */
+  /** Whether the backup's header marks it as possibly stale. */
   readonly isStale: boolean;
 }
 
-/** The state that all procedures share. */
+/**
+ * The simulated operator: it runs commands against the cluster, and holds the state that all
+ * procedures share.
+ */
 export class Operator {
   readonly site: VirtualCluster;
   /** The procedures in progress. */
   readonly jobs = new Set<Job>();
-  /** The backups of the present store that were saved by command. */
+  /**
+   * The backups of the current store that the operator has downloaded, as opposed to scheduled
+   * ones.
+   */
   backups: Backup[] = [];
-  /** Whether a procedure has filled the store. */
+  /** Whether the `quota` procedure has begun to fill the store with filler keys. */
   hasBallast = false;
   /** Returns the highest revision that was acknowledged to a client. */
   acknowledgedRevision: () => number = () => 0;
@@ -59,7 +68,7 @@ export class Operator {
     this.#prng = site.world.prngFor("operator");
   }
 
-  /** The members that are not in repair. */
+  /** The members against which the operator runs commands: all except those in `inRepair`. */
   get trusted(): readonly Machine[] {
     return [...this.site.members].filter((member) => !this.inRepair.has(member));
   }
@@ -112,10 +121,10 @@ export async function orFailure<T>(request: Promise<T>): Promise<T | Failure> {
   }
 }
 
-/** The effect of a job on a member. */
+/** What a procedure does to a member that it reserves: restart it, destroy its data, or remove it. */
 export type Purpose = "restart" | "lose" | "remove";
 
-/** One procedure in progress. */
+/** One operator procedure in progress, with the machines that it has reserved. */
 export class Job {
   readonly name: string;
   readonly operator: Operator;
@@ -123,7 +132,9 @@ export class Job {
   readonly prng: Prng;
   /** The machines that no other job may touch. */
   readonly machines = new Map<Machine, Purpose>();
-  /** The reason for its current or last wait. */
+  /**
+   * What the job is waiting for, or last waited for. The report of a job that never ends shows it.
+   */
   waitsFor = "its turn";
 
   constructor(operator: Operator, name: string) {
@@ -139,8 +150,8 @@ export class Job {
   }
 
   /**
-   * Reserves a member that no other job has. Returns undefined if there is none, or if a majority
-   * would be at risk.
+   * Reserves a random member that no other job has reserved. Returns undefined if there is none, or
+   * if the jobs together could then destroy the data of at least half of the members that stay.
    */
   take(purpose: Purpose, among: Iterable<Machine> = this.site.members): Machine | undefined {
     const { members } = this.site;
@@ -155,14 +166,14 @@ export class Job {
     return machine;
   }
 
-  /** Waits for a condition, and then until nobody holds the cluster. */
+  /** Waits for a condition, and then until no check has exclusive control of the cluster. */
   async until(what: string, holds: () => boolean): Promise<void> {
     this.waitsFor = what;
     await this.site.world.until(holds);
     await this.site.untilReleased();
   }
 
-  /** Waits for a random time, and then until nobody holds the cluster. */
+  /** Waits for a random time, and then until no check has exclusive control of the cluster. */
   async pause(leastMs: number, mostMs: number): Promise<void> {
     await this.site.world.sleep(this.prng.logUniform(leastMs, mostMs));
     await this.site.untilReleased();

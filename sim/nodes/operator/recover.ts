@@ -13,8 +13,8 @@
 //
 // Exceptions:
 // - An empty node whose `--cluster` does not name the survivor is not checked. It cannot know of
-//   that member, and runs on as a stray.
-// - Without healing, empty nodes may found a second store while the survivor is down. They must
+//   that member, and keeps running as a separate store.
+// - Without healing, empty nodes may bootstrap a second store while the survivor is down. They must
 //   exit when it returns.
 
 import { rebuildFrom } from "@raftkv/cli/internal";
@@ -32,7 +32,7 @@ import { inspectBackup } from "./maintenance.ts";
 import { type Job, orFailure } from "./operator.ts";
 import { loseData, shutDown, untilVoter, urlsInSettingsOf } from "./repair.ts";
 
-/** The only member with data, and the others. */
+/** The only member that still has its data, and the members that have lost theirs. */
 interface Remains {
   readonly survivor: Machine;
   readonly lost: readonly Machine[];
@@ -47,7 +47,7 @@ export async function recover(job: Job): Promise<number> {
     machine.hasOldSettings = true;
   }
   if (prng.chance(0.5)) await saveStaleBackup(job, survivor);
-  // A second store can arise only without healing. Few runs lack it, so most of those try this.
+  // A second store can arise only with `--heal off`. Few runs have that, so most of those try this.
   if (prng.chance(site.plan.heals ? 0.5 : 0.9)) await startWhileAway(job, { survivor, lost });
   await site.holdRunning(() => checkNoSecondStore(job, { survivor, lost }));
   await shutDown(job, survivor);
@@ -83,7 +83,10 @@ export async function recoverOn(
   return kept!;
 }
 
-/** Saves a backup of the only member that is left, which had agreed with the others. */
+/**
+ * Downloads a stale backup from the only member that still has its data, and checks the backup's
+ * revision and stale flag. That member was up to date before the others lost their data.
+ */
 async function saveStaleBackup(job: Job, survivor: Machine): Promise<void> {
   const { site: { world, store }, operator } = job;
   const { run } = survivor;
@@ -113,8 +116,8 @@ function listing({ site }: Job, { survivor, lost }: Remains): readonly Machine[]
 }
 
 /**
- * Starts the empty nodes while the survivor is down. Checks that they elect no leader with healing,
- * and that they exit on its return without healing.
+ * Starts the empty nodes while the only member with data is down. With `--heal on`, they must elect
+ * no leader. With `--heal off`, they must exit once that member returns.
  */
 async function startWhileAway(job: Job, remains: Remains): Promise<void> {
   const { site } = job;

@@ -18,7 +18,10 @@ export async function shutDown(job: Job, machine: Machine): Promise<void> {
   await job.site.untilReleased();
 }
 
-/** Notes that the operator has given up the member on a machine, so that it may lose its vote. */
+/**
+ * Records that the operator has written off the member on a machine, so that losing its vote is no
+ * violation.
+ */
 export function giveUp({ site }: Job, { nodeId, isStray }: Machine): void {
   if (!isStray) site.store.dismissed.add(nodeId);
 }
@@ -46,15 +49,16 @@ export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}):
   machine.start();
 }
 
-/** Returns the settings with which a machine joins through the other members, or through one. */
+/** Returns the `--join` flag for a machine. It lists all other members, or sometimes only one. */
 export function joinFlags({ site, prng }: Job, machine: Machine): Flags {
   const urls = otherUrls(prng.shuffled(site.members), machine);
   return { join: urls.slice(0, prng.chance(0.2) ? 1 : undefined).join() };
 }
 
 /**
- * Waits until `member list` shows a node as a voter at its URL, or `hasReason` says that it stays a
- * learner. The operator intervenes every few seconds.
+ * Waits until `member list` shows a node as a voter at its URL, or until `hasReason` returns true
+ * because the node rightly stays a learner. Every few seconds, the operator tries the manual's
+ * remedies.
  */
 export async function untilVoter(
   job: Job,
@@ -81,7 +85,10 @@ export async function untilVoter(
   await job.site.untilReleased();
 }
 
-/** Whether a committed list that is not joint has the node of a machine as a voter, at its URL. */
+/**
+ * Whether a member list is committed, is not joint, and has the machine's node as a voter at its
+ * URL.
+ */
 export function isVoterIn({ members, committed, joint }: MembersAnswer, machine: Machine): boolean {
   return committed && !joint &&
     members.some(({ id, url, role }) =>
@@ -148,7 +155,10 @@ export async function correctUrls(job: Job, machine: Machine): Promise<void> {
   machine.start();
 }
 
-/** Returns the URLs at which a node looks for others; null if it neither responds nor says that it waits. */
+/**
+ * Returns the URLs at which a node looks for other members. Returns null if the node neither
+ * responds nor has reported a reason to wait.
+ */
 async function urlsKnownTo({ operator }: Job, machine: Machine): Promise<string[] | null> {
   if (!machine.run?.node) return machine.run?.waitsFor ? urlsInSettingsOf(machine) : null;
   const list = await orFailure(

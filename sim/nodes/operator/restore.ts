@@ -72,7 +72,7 @@ export async function maybeRestore({ flags, drive }: Machine, { bytes }: Backup)
   return true;
 }
 
-/** Replaces the store by a backup, on all members. */
+/** Replaces the store with a backup, by restoring it on all members. */
 export async function restoreAll(job: Job, backup: Backup): Promise<void> {
   const { site, prng } = job;
   if (prng.chance(0.5) && await maybeRestoreWithOldSettings(job, backup)) return;

@@ -1,6 +1,6 @@
 // I86: A member catches up over a link of 1 Mbit/s while a client writes. The leader keeps its
-// term, the writes succeed, and the member does not take its leader for dead. The procedure runs
-// after the storm, so that no fault explains a delay or an election.
+// term, the writes succeed, and the member does not conclude that its leader is dead. The procedure
+// runs after the fault phase, so that no fault explains a delay or an election.
 //
 // A violation:
 // 1. A member misses three megabytes, and restarts behind the slow link.
@@ -22,24 +22,34 @@ const BITS_PER_SECOND = 1_000_000;
 /** The longest text that fits in a value, between its quotes. */
 export const TEXT_BYTES_MAX = LIMITS.valueBytesMax - 2;
 
-/** The time that this procedure may take in addition to the usual limit. */
+/**
+ * The time that catching up over a slow link may take in addition to the usual limit of a
+ * procedure.
+ */
 export const CATCH_UP_MS_MAX = 120_000;
 
-/** The client's writes take about a tenth of the link. */
+/**
+ * The value that the client writes while the member catches up, and the pause between its writes.
+ * They take about a tenth of the link's bandwidth.
+ */
 const WRITE = { text: "w".repeat(3_000), pauseMs: 300 };
 
 /** The factor by which catching up may take longer than the missed bytes alone. */
 const SLOWDOWN_MAX = 1.5;
 
-/** One way to fall behind. */
+/**
+ * The writes that a member misses before it catches up over a slow link, and which member that is.
+ */
 export interface Backlog {
   /** The number of missed values. */
   readonly count: number;
   /** The size of each value. */
   readonly textBytes: number;
-  /** The form in which the leader still has them. */
+  /** Whether the leader still has the missed values as log entries, or only in a snapshot. */
   readonly form: "entries" | "snapshot";
-  /** The member: one that the majority can spare, one that it needs, or a new one. */
+  /**
+   * Which member catches up: one that the majority can do without, one that it needs, or a new one.
+   */
   readonly member: "spare" | "needed" | "new";
 }
 
@@ -98,8 +108,8 @@ export async function catchUpSlowly(job: Job, backlog: Backlog): Promise<number>
 }
 
 /**
- * Restarts the members with a quota that fits the backlog. Their logs keep it as entries, or
- * compact it.
+ * Restarts the members with a quota large enough for the missed values. It sets their snapshot
+ * threshold so that their logs keep those values as entries or compact them, as `form` says.
  */
 async function restartWithRoom(job: Job, { form }: Backlog): Promise<void> {
   const { site } = job;
@@ -131,7 +141,10 @@ interface CatchUp {
   readonly limitMs: number;
 }
 
-/** Writes until the member is a voter that has the last write. */
+/**
+ * Keeps writing until the member is a voter that has the latest write. Fails the run if that takes
+ * too long, or if the leader changes, or if a write fails although it need not wait for the member.
+ */
 async function checkCatchUp(
   { site, operator }: Job,
   { member, leader, isNeeded, limitMs }: CatchUp,

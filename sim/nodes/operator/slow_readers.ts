@@ -1,5 +1,5 @@
-// Checks docs/sizing.md#requests-in-flight. The procedure runs after the storm, so that no fault
-// explains a delay.
+// Checks docs/sizing.md#requests-in-flight. The procedure runs after the fault phase, so that no
+// fault explains a delay.
 //
 // I38: Clients that read long responses slowly do not hold up another client's read.
 //
@@ -20,7 +20,10 @@ const VALUE = "x".repeat(200_000);
 /** The number of copies of the value in a long response. */
 const COPIES = 20;
 
-/** The procedure that reads beside slow readers. */
+/**
+ * The procedure that checks that clients which read long responses slowly do not delay another
+ * read.
+ */
 export const SLOW_READERS: Procedure = {
   name: "slow-readers",
   what: "at the end, clients read long responses slowly while another reads and writes their key",

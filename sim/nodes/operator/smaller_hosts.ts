@@ -15,9 +15,9 @@ import type { Machine } from "../site/machine.ts";
 import { shutDown } from "./repair.ts";
 import type { Job, Procedure } from "./operator.ts";
 
-/** A node with this memory has the smallest default quota, 8 MiB. */
+/** A machine with this much memory gives its node the smallest default quota, 8 MiB. */
 const SMALL_MEMORY_BYTES = 256 * 2 ** 20;
-/** Nine of these exceed that quota. */
+/** A filler value. Nine of them exceed the smallest default quota. */
 const VALUE = "x".repeat(1_000_000);
 
 /** The procedure that moves all members to hosts with less memory. */

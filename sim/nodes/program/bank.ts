@@ -18,17 +18,20 @@ import {
   defineStateMachine,
 } from "@raftkv/embed";
 
-/** The newest release. Each declares the versions up to its number. */
+/**
+ * The newest release of the simulated bank program. Release N supports state machine versions 1 to
+ * N.
+ */
 export const RELEASE_MAX = 3;
 
 /** The command of the state machine. Each payment has a unique id. */
 export interface Payment {
   readonly id: string;
-  /** Negative for a refund. */
+  /** The amount of the payment. It is negative for a refund. */
   readonly amount: number;
 }
 
-/** The effect of a payment. */
+/** The result of a payment, which the bank also keeps in its state. */
 export interface Receipt {
   readonly version: number;
   /** The amount plus the fee. */
@@ -37,7 +40,7 @@ export interface Receipt {
   readonly times: number;
 }
 
-/** The state under any version. */
+/** The state of the bank's state machine. The types of its fields depend on the version. */
 export interface Books {
   readonly receipts: Readonly<Record<string, Receipt>> | Map<string, Receipt>;
   readonly total: number | bigint;
@@ -47,7 +50,7 @@ export interface Books {
 /** The state machine of one release. A query returns the whole state. */
 export type Bank = DefinedStateMachine<Books, Payment, Receipt, void, Books>;
 
-/** Returns the fee of a version. */
+/** Returns the fee that the bank charges for a payment under a version of its state machine. */
 export function feeOf(version: number): number {
   return version - 1;
 }
@@ -67,7 +70,7 @@ export interface BankOptions {
   readonly onLoss: () => void;
 }
 
-/** Returns the state machine of a release. */
+/** Returns the bank's state machine as this release of the program defines it. */
 export function bankOf(release: number, { isCorrected, onApply, onLoss }: BankOptions): Bank {
   const initial = (): Books => ({ receipts: {}, total: 0 });
   return defineStateMachine({

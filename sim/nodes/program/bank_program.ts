@@ -17,7 +17,7 @@
 // Exceptions:
 // - I67 is not checked for a stop at which the node could not save its state: its program had lost
 //   the state, or its disk was full or had failed.
-// - I67 is not checked on a directory that was ever damaged, which may have lost that snapshot.
+// - I67 is not checked on a directory that was ever corrupted, which may have lost that snapshot.
 
 import { ApiError } from "@raftkv/core/api";
 import type { ApplyContext, MachineResult, RunningMachine } from "@raftkv/embed";
@@ -32,7 +32,7 @@ import type { PastState } from "../site/past_state.ts";
 import type { World } from "../world/world.ts";
 import { type Bank, bankOf, type Books, type Payment, type Receipt } from "./bank.ts";
 
-/** One process of the program. */
+/** One running process of the bank program, with its state machine and its embedded node. */
 export interface BankProcess {
   readonly run: NodeRun;
   readonly release: number;
@@ -41,7 +41,7 @@ export interface BankProcess {
   readonly node: MachineNode<MachineResult<Receipt>>;
 }
 
-/** Starts the program on the hosts of a cluster, and makes calls inside its processes. */
+/** Starts the bank program on the hosts of a cluster, and makes calls inside its processes. */
 export class BankProgram implements Application {
   readonly token = SECRET;
   /** The release that is installed on a new host. */

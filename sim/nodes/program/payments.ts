@@ -46,7 +46,7 @@ interface Attempt {
   end: Receipt | Outcome;
 }
 
-/** Makes payments and queries on all members, and records their results. */
+/** Makes payments and queries in the bank program on all members, and records their results. */
 export class Payments implements Load {
   readonly open = new Set<{ readonly what: string }>();
   /** The number of calls that have succeeded. */
@@ -80,7 +80,7 @@ export class Payments implements Load {
 
   endWatches(): void {}
 
-  /** Checks the final state against all results. */
+  /** Checks the bank's final state against the recorded result of every payment. */
   judge(books: Books): void {
     const { world } = this.#site;
     const receipts = receiptsOf(books);
@@ -103,8 +103,9 @@ export class Payments implements Load {
   }
 
   /**
-   * Whether the version is about to rise: no cluster version limit is planned, and every member has
-   * a release installed that is newer than the highest version used so far.
+   * Whether the state machine's version is about to rise: the plan sets no limit on the cluster
+   * version, and every member has a release installed that is newer than the highest version used
+   * so far.
    */
   #isVersionDue(): boolean {
     const { installed, version } = this.#program;
@@ -114,8 +115,9 @@ export class Payments implements Load {
   }
 
   /**
-   * Tries to get payments in flight while the version rises. It pays at every member whenever the
-   * leader has an unapplied entry, since that entry may be the one that raises the version.
+   * Tries to have payments in flight while the state machine's version rises. It pays at every
+   * member whenever the leader has an unapplied entry, since that entry may be the one that raises
+   * the version.
    */
   async #raceVersion(): Promise<void> {
     const { world, plan } = this.#site;

@@ -1,5 +1,5 @@
-// The operator's procedures that install another release of the bank program during a storm of
-// faults. `run.ts` adds them to the usual procedures. They follow "Upgrade a state machine" in
+// The operator's procedures that install another release of the bank program during a fault phase.
+// `run.ts` adds them to the usual procedures. They follow "Upgrade a state machine" in
 // docs/guides/state-machines.md. Release N supports versions 1 to N of the state machine.
 
 import { shutDown } from "../operator/repair.ts";

@@ -27,7 +27,10 @@ import { BankProgram } from "./bank_program.ts";
 import { Payments } from "./payments.ts";
 import { RELEASE_PROCEDURES } from "./releases.ts";
 
-/** The procedures of the key-value store, except `quota`: a custom state machine has no quota. */
+/**
+ * The operator procedures of the key-value store, except `quota`: a custom state machine has no
+ * quota.
+ */
 const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, DAMAGED_DISK]
   .filter(({ name }) => name !== "quota");
 
@@ -43,7 +46,7 @@ const LOST_STATE: Feature = {
   share: 0.25,
 };
 
-/** Everything that the plan of a run may allow. */
+/** The faults, procedures and other optional parts that the plan of a run may enable. */
 export const FEATURES: readonly Feature[] = [
   ...FAULTS,
   ...SHARED_PROCEDURES,
@@ -52,7 +55,7 @@ export const FEATURES: readonly Feature[] = [
   LOST_STATE,
 ];
 
-/** Returns the plan of a seed. */
+/** Derives the plan of a run with a custom state machine from its seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   return drawPlan(seed, FEATURES, limits);
 }
@@ -102,7 +105,7 @@ class Run {
     await this.#live("second", site.plan.stormMs / 2);
   }
 
-  /** Runs a storm on the current cluster, checks the results, and returns the final state. */
+  /** Runs a fault phase on the current cluster, checks the results, and returns the final state. */
   async #live(name: string, stormMs: number): Promise<Books> {
     const payments = new Payments(this.#site, this.#program, name);
     await this.#storm.run(payments, { name, stormMs });
@@ -123,8 +126,9 @@ class Run {
   }
 
   /**
-   * Triggers the refund bug during a storm without procedures. It then restarts all members with
-   * the corrected program, as "Snapshots" in docs/guides/state-machines.md describes.
+   * Triggers the bank's refund bug during a fault phase without operator procedures. It then
+   * restarts all members with the corrected program, as "Snapshots" in
+   * docs/guides/state-machines.md describes.
    */
   async #loseStateAndCorrect(payments: Payments, stormMs: number): Promise<void> {
     const site = this.#site;
@@ -155,7 +159,7 @@ class Run {
     if (this.#program.version > 1) world.hit("the version of the machine is raised");
   }
 
-  /** Returns the state, which must be equal on all members. */
+  /** Reads the bank's state on every member, checks that all are equal, and returns it. */
   async #read(job: Job): Promise<Books> {
     const states: Books[] = [];
     for (const member of this.#site.members) {

@@ -7,9 +7,12 @@ import type { PlainClient } from "../clients/plain_client.ts";
 import type { Machine } from "./machine.ts";
 import type { NodeStart } from "./node_run.ts";
 
-/** Starts nodes, and tests whether they serve. A failed request rejects with a `Failure`. */
+/**
+ * The software that simulated machines run: it starts a node, and tests whether the node serves. A
+ * failed request rejects with a `Failure`.
+ */
 export interface Application {
-  /** The token that the operator needs, if any. */
+  /** The access token that the simulated operator must send, if the nodes require one. */
   readonly token?: string;
   /** Starts the node of a machine. */
   start(machine: Machine, options: NodeStart): Promise<StoreNode>;

@@ -25,7 +25,10 @@ export class Configurations {
     return this.#committed.configuration;
   }
 
-  /** Records the configuration of a node. Returns whether it is a newly committed one. */
+  /**
+   * Records the configuration that a node uses. Returns whether it is committed, and newer than the
+   * last committed configuration that was recorded.
+   */
   observe(membership: Membership): boolean {
     const { index, isCommitted, configuration } = membership;
     if (index <= this.#committed.index || configuration.members.length === 0) return false;
@@ -38,7 +41,7 @@ export class Configurations {
     return true;
   }
 
-  /** The committed configuration, and the later ones. */
+  /** The newest committed configuration, followed by the later ones that are not committed. */
   get all(): readonly Configuration[] {
     return [this.committed, ...this.#uncommitted.keys()];
   }

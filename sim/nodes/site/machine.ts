@@ -8,7 +8,8 @@
 //
 // I75: A node does not report that members have different contents at the same log index.
 //
-// I93: A node that stops cleanly leaves no unfinished snapshot of its own, unless its disk has failed.
+// I93: A node that stops cleanly leaves no unfinished snapshot of its own, unless its disk has
+// failed.
 //
 // A violation:
 // 1. A peer closes its connection in the middle of a frame.
@@ -20,7 +21,7 @@
 // - Once the fault `full-disk` has begun, a node may report a full disk, and may exit for it during
 //   a start.
 // - A node may skip a backup once `small-disk`, `full-disk` or `damaged-backup` has begun. It may
-//   report a backup that the run has damaged.
+//   report a backup that the run has corrupted.
 // - A procedure may announce an exit or a report, in `expectedErrors` and `expectedReports`. The
 //   decision to remove or replace a member does so.
 // - A stray, which is a node whose data directory does not belong to the current store, may exit
@@ -46,13 +47,13 @@ import { stackOf, type World } from "../world/world.ts";
 import { type Exit, NodeRun, type NodeStart } from "./node_run.ts";
 import { PastState } from "./past_state.ts";
 
-/** Settings by the names of their flags. */
+/** The settings of a node, by the names of their command-line flags. */
 export type Flags = Readonly<Record<string, string>>;
 
-/** The data directory of every machine. */
+/** The path of the data directory on every simulated machine. */
 export const DATA = "/var/lib/raftkv";
 
-/** The secret of every cluster. */
+/** The secret with which the nodes of every simulated cluster authenticate each other. */
 export const SECRET = "the-secret-of-a-simulated-cluster";
 
 /** The parts of its `VirtualCluster` that a machine needs. */
@@ -60,18 +61,21 @@ export interface Surroundings {
   readonly world: World;
   readonly network: Network;
   readonly plan: Plan;
-  /** The names of the faults and procedures that have begun. */
+  /** The names of the faults and operator procedures that have begun so far in this run. */
   readonly begun: ReadonlySet<string>;
   readonly application: { start(machine: Machine, options: NodeStart): Promise<StoreNode> };
   /** The settings that all machines share. */
   readonly flags: Flags;
-  /** The name of the present store. */
+  /** The name of the cluster's current store. It changes when a disaster destroys the store. */
   readonly storeName: string;
-  /** Whether members may have different contents at one index. */
+  /** Whether a fault excuses members that have different contents at the same log index. */
   readonly mayContentsDiffer: boolean;
   /** Attaches the checks to the node of a machine, before the node's event loop starts. */
   onStarted(machine: Machine, parts: LoopParts): void;
-  /** Returns the stray nodes that a process has connected to. */
+  /**
+   * Returns the strays that a process has connected to: nodes whose data directory does not belong
+   * to the current store.
+   */
   straysMetBy(process: Process): readonly NodeRun[];
 }
 
@@ -80,7 +84,7 @@ export interface Volume extends Pick<Machine, "nodeId" | "configuration" | "isSt
   readonly files: readonly FileCopy[];
   /** The lowest revision that a node on this copy may show to readers. */
   readonly revision: number;
-  /** Whether a fault has ever damaged the directory. */
+  /** Whether a fault has ever corrupted the directory. */
   readonly wasDamaged: boolean;
 }
 
@@ -91,44 +95,49 @@ export class Machine {
   readonly clock = new HardwareClock();
   /** The checker of the scheduled backups on this machine's disk. */
   readonly backups: BackupChecker;
-  /** Its IP address. */
+  /** The machine's IP address. */
   address: string;
   /** The settings of this machine alone. They override the shared ones, from the next start on. */
   flags: Flags = {};
   /** The size of the machine's memory, from the next start on. */
   memoryBytes: number = 2 ** 30;
-  /** The running process, or null. */
+  /** The node's running process; null while the node is down. */
   run: NodeRun | null = null;
   /** Whether the service manager starts the node again after a crash. */
   isEnabled = false;
   /** The member whose data is on the disk; null until a node has run on it. */
   nodeId: NodeId | null = null;
-  /** The last Raft configuration that its node had. */
+  /** The last Raft configuration that the machine's node had. */
   configuration: Configuration | null = null;
-  /** The state that its node must still have after a restart. */
+  /** Tracks the revision that the machine's node must still have after a restart. */
   past = new PastState(0);
   /** The errors with which the node may exit. Each is a prefix of the text `Name: message`. */
   expectedErrors: readonly string[] = [];
-  /** Texts that make a reported internal error or failed backup acceptable if it contains one. */
+  /**
+   * An internal error or failed backup that the node reports is acceptable if it contains one of
+   * these texts.
+   */
   expectedReports: readonly string[] = [];
   /**
-   * Whether the data directory does not belong to the current store, so its state does not count.
+   * Whether the machine's data directory does not belong to the cluster's current store. The
+   * simulator then does not count the node's state as part of that store.
    */
   isStray = false;
   /**
-   * Whether the settings may be wrong for an empty data directory, so the node may refuse to start.
+   * Whether the machine has settings from an earlier cluster or member, with which a node on an
+   * empty data directory may refuse to start.
    */
   hasOldSettings = false;
-  /** Whether a fault has damaged its data directory, and the repair has not ended. */
+  /** Whether a fault has corrupted the machine's data directory, and the repair has not ended. */
   isDamaged = false;
   /**
    * Whether the last process has exited with an error after which the service manager does not
    * restart it.
    */
   hasFailed = false;
-  /** Called with each event of its nodes. */
+  /** Called with each event that a node on this machine reports. */
   onEvent: (event: NodeEvent) => void = () => {};
-  /** The factor by which its processor is slower than usual. */
+  /** The factor by which the machine's processor is slower than usual. */
   #slowness = 1;
   /**
    * The process that has exited for a disk fault and awaits its restart. Null cancels the restart.
@@ -147,7 +156,7 @@ export class Machine {
     this.backups = new BackupChecker(site.world, { name, drive: this.drive, store });
   }
 
-  /** The URL of its port. */
+  /** The URL at which the machine's node listens. */
   get url(): string {
     return `http://${this.address}:${PORT}`;
   }
@@ -200,7 +209,7 @@ export class Machine {
     this.slowDown(this.#slowness);
   }
 
-  /** Tells the node to stop, and resolves once its process has gone. */
+  /** Tells the node to stop, and resolves once its process has exited. */
   async stop(): Promise<void> {
     if (this.run === null) return;
     this.#note("is told to stop");
@@ -212,7 +221,10 @@ export class Machine {
     this.run?.crash({ isPowerCut: false });
   }
 
-  /** Cuts the power until the next start. */
+  /**
+   * Simulates a power cut: the node dies, unsynced writes may be lost, and packets to the machine
+   * are dropped until the next start.
+   */
   cutPower(): void {
     this.#note("loses its power");
     this.run?.crash({ isPowerCut: true });
@@ -244,7 +256,10 @@ export class Machine {
     return { files: this.drive.read(DATA), nodeId, configuration, isStray, revision, wasDamaged };
   }
 
-  /** Kills the node, disables the service, and puts a volume in place of the data directory. */
+  /**
+   * Kills the node, disables the service, and replaces the data directory with the copy in
+   * `volume`.
+   */
   mount(volume: Volume): void {
     this.wipe(volume.revision);
     this.#note(`gets a volume of ${volume.nodeId}`);
@@ -331,7 +346,10 @@ export class Machine {
     this.#site.world.fail("cleanStop", `${this.name} leaves ${SAVING_SNAPSHOT_NAME} behind`);
   }
 
-  /** Does what the service manager does after exit code 1. */
+  /**
+   * Restarts the node after a pause, as the service manager does after exit code 1. It fails the
+   * run if the node exited for a full disk after it had finished starting.
+   */
   #restartLater({ process, node }: NodeRun, error: unknown): void {
     const { world } = this.#site;
     if (String(error).includes(IO_ERROR)) world.hit("a node exits for an I/O error");
@@ -352,10 +370,16 @@ export class Machine {
   }
 }
 
-/** The errors of a node that cannot join or found a cluster with its settings. */
+/**
+ * The names of the errors with which a node exits if it cannot join or bootstrap a cluster with its
+ * settings.
+ */
 const REFUSALS = ["NotAMemberError", "JoinRefusedError", "ConfigError"];
 
-/** `RestartSec` of deploy/raftkv.service. */
+/**
+ * The pause before the service manager restarts a node. It is `RestartSec` of
+ * deploy/raftkv.service.
+ */
 const RESTART_MS = 1_000;
 
 const PORT = 8_001;

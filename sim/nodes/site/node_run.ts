@@ -18,7 +18,7 @@ export interface NodeStart extends HostedStartOptions {
   readonly config: NodeConfig;
 }
 
-/** Dependencies of a process. */
+/** What a `NodeRun` needs to start a node, and the callbacks through which it reports. */
 export interface NodeRunOptions {
   readonly process: Process;
   readonly host: Host;
@@ -26,7 +26,7 @@ export interface NodeRunOptions {
   readonly segmentBytesMax: number;
   readonly start: (options: NodeStart) => Promise<StoreNode>;
   readonly onEvent: (event: NodeEvent) => void;
-  /** Called once, after the process has gone. */
+  /** Called once, after the process has exited. */
   readonly onExit: (exit: Exit) => void;
 }
 
@@ -35,7 +35,7 @@ export class NodeRun {
   readonly process: Process;
   /** The node; null while it starts. */
   node: StoreNode | null = null;
-  /** The node's status after the last event; null while it starts. */
+  /** The node's status after the last event of the simulation; null while the node starts. */
   status: NodeStatus | null = null;
   /** The id of the node's data directory; null while it starts. */
   incarnation: string | null = null;
@@ -47,9 +47,12 @@ export class NodeRun {
   readonly skewedPeers = new Set<string>();
   /** The events in which the node reported a stall, or its reason for stepping down as leader. */
   readonly troubles: NodeEvent[] = [];
-  /** The checker of its reports about a majority; null while it starts. */
+  /**
+   * Checks whether the node correctly reports that it cannot reach a majority; null while it
+   * starts.
+   */
   majorityReports: MajorityReports | null = null;
-  /** Whether the node has reported damaged data, and has not reported a repair since. */
+  /** Whether the node has reported corrupt data, and has not reported a repair since. */
   lacksData = false;
   /** Whether the node has reported an error that an injected disk fault caused. */
   hasDiskFailed = false;
@@ -60,9 +63,12 @@ export class NodeRun {
   healthyMs = 0;
   /** The number of snapshots that the node has installed from a leader. */
   installs = 0;
-  /** The start and end of each write that the node has acknowledged to a client without retries. */
+  /**
+   * The start and end time of each write that the node has acknowledged to a client that never
+   * retries.
+   */
   readonly plainWrites: { readonly startMs: number; readonly endMs: number }[] = [];
-  /** Whether the node has served a stale read to a client without retries. */
+  /** Whether the node has served a stale read to a client that never retries. */
   hasServedState = false;
   /** The last time at which the simulator saw the node running. */
   seenMs = 0;
@@ -93,12 +99,12 @@ export class NodeRun {
     return this.#options.config;
   }
 
-  /** Resolves once the process has gone. */
+  /** Resolves once the process has exited. */
   get ended(): Promise<void> {
     return this.#ended.promise;
   }
 
-  /** Sends SIGTERM, and resolves once the process has gone. */
+  /** Stops the node as SIGTERM does, and resolves once the process has exited. */
   stop(): Promise<void> {
     this.isStopping = true;
     this.process.after(0, () => {

@@ -8,17 +8,19 @@
 import type { DiskLedger } from "../checks/disk_ledger.ts";
 import type { Exit, NodeRun } from "./node_run.ts";
 
-/** Follows the processes that run on one data directory. */
+/** Tracks the revision that a node must still have after a restart on one data directory. */
 export class PastState {
   /**
    * The record of all writes that storage has reported as durable. Null until a node has run here.
    */
   ledger: DiskLedger | null = null;
-  /** Whether the directory is the copy of a damaged one. Its ledger then counts as damaged, too. */
+  /** Whether the directory began as a copy of a corrupt one. `ledger.wasDamaged` is then set too. */
   beganDamaged = false;
   #revision: number;
   #mustServeStaleReads = false;
-  /** Each revision that the running process has reached, with its `healthyMs` at that moment. */
+  /**
+   * Each revision that the running process has reached, with its `NodeRun.healthyMs` at that time.
+   */
   #applied: { readonly healthyMs: number; readonly revision: number }[] = [];
 
   /** @param revision The revision of the store when the directory was new. */
@@ -34,7 +36,7 @@ export class PastState {
   /**
    * Whether the next process must serve stale reads without a quorum. That is so if the last one
    * served a stale read and stopped cleanly, its disk was not full, and the directory was never
-   * damaged.
+   * corrupted.
    */
   get mustServeStaleReads(): boolean {
     return this.#mustServeStaleReads && this.ledger?.wasDamaged !== true;
@@ -48,7 +50,7 @@ export class PastState {
     }
   }
 
-  /** Works out what the next process must still have, when a process exits. */
+  /** Called when a process exits. Computes the revision that the next process must still have. */
   onExit(
     run: NodeRun,
     { exit, isDiskFull }: { readonly exit: Exit; readonly isDiskFull: boolean },
@@ -63,5 +65,8 @@ export class PastState {
   }
 }
 
-/** A node may forget the revisions that it applied within this much healthy time before a crash. */
+/**
+ * After a crash, a node may lack the revisions that it applied during this much time before the
+ * crash. Time in which its machine had a fault does not count.
+ */
 const LOST_MS_MAX = 1_500;

@@ -29,14 +29,17 @@ import { RaftHistory } from "../checks/raft_history.ts";
 import type { World } from "../world/world.ts";
 import { Configurations, type Membership } from "./configurations.ts";
 
-/** Checks leaders and changes of the voters as they happen. */
+/**
+ * What the simulator knows about one replicated store, from its start until a disaster destroys it.
+ * It checks each new leader and each change of the voters.
+ */
 export class Store {
   /** The unique name of the store, for messages. */
   readonly name: string;
-  /** The URL of the first member, if that member founded the store alone and without data. */
+  /** The URL of the first member, if that member bootstrapped the store alone and without data. */
   soleFounderUrl: string | null = null;
   readonly configurations: Configurations;
-  /** The checker of Raft's invariants for its nodes. */
+  /** Checks Raft's invariants for the nodes of this store. */
   readonly history = new RaftHistory();
   /**
    * The members that may lose their vote: the operator removes or replaces them, or their disk is
@@ -45,13 +48,16 @@ export class Store {
   readonly dismissed = new Set<NodeId | null>();
   /** The highest revision that any node has applied. */
   revision = 0;
-  /** The revision at which it was restored or recovered; null if it began empty. */
+  /** The revision at which the store was restored or recovered; null if it began empty. */
   restoredRevision: number | null = null;
   /** The highest term that has had a leader. */
   term = 0;
-  /** Whether all founders have been seen to know a leader. */
+  /** Whether all initial members have been seen to know a leader. */
   isSetUp = false;
-  /** Whether a mistake has broken Raft's assumptions, so that acknowledged writes may be lost. */
+  /**
+   * Whether an operator's mistake has broken Raft's assumptions, so that acknowledged writes may be
+   * lost.
+   */
   isBreached = false;
   /**
    * Whether two processes have led in one term. Entries with equal index and term may then differ.
@@ -59,7 +65,10 @@ export class Store {
   hasTermBegunTwice = false;
   /** The member ids that a node of this store has already used. */
   readonly #claimed = new Set<NodeId>();
-  /** The new directories of emptied founders that a member has taken for late ones. */
+  /**
+   * The ids of the new, empty data directories of initial members that lost their data, and that a
+   * member has mistaken for initial members that are starting late.
+   */
   readonly #lateFounders = new Set<string | null>();
   #clusterId: string | null = null;
   /** The highest cluster version that any node has reached. */
@@ -92,13 +101,19 @@ export class Store {
     });
   }
 
-  /** Whether the members have taken an emptied founder for a late one, and recorded its directory. */
+  /**
+   * Whether the committed configuration has recorded this data directory, after a member mistook it
+   * for that of an initial member that is starting late (see `onTakenForLate`).
+   */
   hasAdopted(incarnation: string | null): boolean {
     return this.#lateFounders.has(incarnation) &&
       this.configurations.committed.members.some((member) => member.incarnation === incarnation);
   }
 
-  /** Records the breach in which a member takes an emptied founder for one that starts late. */
+  /**
+   * Records that a member has mistaken an initial member that lost its data for one that is
+   * starting late. That breaks Raft's assumptions.
+   */
   onTakenForLate(incarnation: string): void {
     this.isBreached = true;
     this.#lateFounders.add(incarnation);
@@ -121,15 +136,19 @@ export class Store {
     if (this.configurations.observe(membership)) this.#checkChange(before);
   }
 
-  /** Records how a node identifies the store to its clients. `StoreNode` does not declare the id. */
+  /**
+   * Records the cluster id and cluster version that a node shows to its clients. The parameter has
+   * a type of its own, because `StoreNode` does not declare `clusterId`.
+   */
   observeIdentity(node: { readonly clusterId?: string; readonly clusterVersion: number }): void {
     this.#clusterId = node.clusterId ?? null;
     this.#clusterVersion = Math.max(this.#clusterVersion, node.clusterVersion);
   }
 
   /**
-   * Whether a client of a lost store cannot notice that this one has replaced it. That is so if this
-   * one began empty with the same cluster id, and the lost one's cluster version had no store ids.
+   * Whether a client of the destroyed store `lost` cannot notice that this one has replaced it.
+   * That is so if this one began empty with the same cluster id, and the cluster version of `lost`
+   * had no store ids.
    */
   passesFor(lost: Store): boolean {
     return lost !== this && this.restoredRevision === null &&

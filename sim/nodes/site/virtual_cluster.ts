@@ -29,7 +29,7 @@ import { Store } from "./store.ts";
 /** The value of `--quota-bytes` for every node, unless a procedure sets a smaller one. */
 export const QUOTA_BYTES = 1_572_864;
 
-/** A cluster of real nodes on virtual machines. */
+/** A simulated cluster that runs the production server on virtual machines. */
 export class VirtualCluster {
   readonly world: World;
   readonly plan: Plan;
@@ -37,15 +37,15 @@ export class VirtualCluster {
   readonly application: Application;
   /** All machines that exist. */
   readonly machines = new Set<Machine>();
-  /** The machines that are voters, or are on their way back to that after the loss of a disk. */
+  /** The machines that are voters, or are rejoining as voters after the loss of a disk. */
   readonly members = new Set<Machine>();
   /** The settings that all machines share. */
   flags: Flags;
-  /** The present store. */
+  /** The cluster's current store. A disaster replaces it with a new one. */
   store: Store;
   /**
-   * The names of the faults and procedures that have begun. A check may excuse a failure only with
-   * one of these, and not with one that the plan merely allows.
+   * The names of the faults and operator procedures that have begun. A check may excuse a failure
+   * only with one of these, and not with one that the plan merely allows.
    */
   readonly begun = new Set<string>();
   /** The machines whose clocks have been wrong at any time. */
@@ -58,7 +58,7 @@ export class VirtualCluster {
   readonly freeAddresses: string[] = [];
   /** Called with the state machine of each node, before the node's event loop starts. */
   onStateMachine: (run: NodeRun, state: LoopParts["machine"]) => void = () => {};
-  /** All processes that have run as strays. */
+  /** All processes that have run on a data directory that does not belong to the current store. */
   readonly #strays = new Set<NodeRun>();
   readonly #prng: Prng;
   #machineCount = 0;
@@ -67,7 +67,7 @@ export class VirtualCluster {
   readonly #faultEnds = new Set<() => void>();
   #observedMs = 0;
 
-  /** Creates the machines of the founders, without starting them. */
+  /** Creates the machines of the initial members, without starting them. */
   constructor(world: World, plan: Plan, application: Application = STORE) {
     this.application = application;
     this.world = world;
@@ -81,7 +81,10 @@ export class VirtualCluster {
     world.onStep = () => this.#observe();
   }
 
-  /** Gives the members the settings for founding a new cluster, and returns a `Store` for it. */
+  /**
+   * Gives the members the settings to bootstrap a new cluster, and returns a `Store` that tracks
+   * it.
+   */
   found(): Store {
     const list = this.list;
     const cluster = list.map(({ id, url }) => `${id}=${url}`).join();
@@ -89,7 +92,7 @@ export class VirtualCluster {
     return new Store(this.world, configurationOf(list));
   }
 
-  /** Whether members may have different contents at one index. */
+  /** Whether a fault excuses members that have different contents at the same log index. */
   get mayContentsDiffer(): boolean {
     return this.begun.has("flipped-bit") || this.store.hasTermBegunTwice;
   }
@@ -104,7 +107,10 @@ export class VirtualCluster {
     return [...this.members].map(({ url }, at) => ({ id: `n${at + 1}` as NodeId, url }));
   }
 
-  /** Whether all founders have been seen to know a leader. Procedures begin only after that. */
+  /**
+   * Whether all initial members have been seen to know a leader. Operator procedures begin only
+   * after that.
+   */
   get isSetUp(): boolean {
     return this.store.isSetUp ||= [...this.members].every(({ run }) => !!run?.status?.leaderId);
   }
@@ -126,12 +132,18 @@ export class VirtualCluster {
     );
   }
 
-  /** The machines on which a stray is running. */
+  /**
+   * The machines that run a stray: a node whose data directory does not belong to the current
+   * store.
+   */
   get strays(): readonly Machine[] {
     return [...this.machines].filter(({ isStray, run }) => isStray && !!run?.node);
   }
 
-  /** Returns the stray nodes that a process has connected to. */
+  /**
+   * Returns the strays that a process has connected to: nodes whose data directory does not belong
+   * to the current store.
+   */
   straysMetBy({ reached }: Process): readonly NodeRun[] {
     return [...this.#strays].filter(({ process }) => reached.has(process));
   }
@@ -170,8 +182,8 @@ export class VirtualCluster {
   }
 
   /**
-   * Waits until nobody holds the cluster. The caller may then change machines and the network,
-   * until its next `await`.
+   * Waits until no call of `hold` has exclusive control of the cluster. The caller may then change
+   * machines and the network, until its next `await`.
    */
   async untilReleased(): Promise<void> {
     while (this.#isHeld) await this.world.sleep(HOLD_POLL_MS);
@@ -228,7 +240,10 @@ export class VirtualCluster {
     }
   }
 
-  /** Starts a node after a while, as its service manager does. */
+  /**
+   * Starts a machine's node after `delayMs` if its service is still enabled, as a service manager
+   * does.
+   */
   async startAfter(machine: Machine, delayMs: number): Promise<void> {
     await this.world.sleep(delayMs);
     await this.untilReleased();
@@ -240,7 +255,7 @@ export class VirtualCluster {
     for (const machine of this.machines) if (machine.isEnabled) machine.start();
   }
 
-  /** Ends all faults, and starts the nodes that they have stopped. */
+  /** Ends all faults, and restarts the nodes that faults have stopped. */
   calm(): void {
     this.endFaults();
     this.startEnabled();
@@ -263,8 +278,8 @@ export class VirtualCluster {
   }
 
   /**
-   * Decides whether a starting node is a stray, and attaches the checks to it. It is called before
-   * the node's event loop starts.
+   * Decides whether a starting node belongs to the current store or is a stray, and attaches the
+   * checks to it. It is called before the node's event loop starts.
    */
   onStarted(machine: Machine, parts: LoopParts): void {
     if (machine.nodeId === null && !this.store.awaits({ id: parts.replica.id, url: machine.url })) {

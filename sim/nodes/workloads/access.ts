@@ -21,7 +21,8 @@ const KEY = "own/guarded";
 const KEPT_MAX = 6;
 
 /**
- * A token or certificate, whose role has the same name, and the expected result of a read with it.
+ * A token or a client certificate, with the expected result of a read that uses it. Its role has
+ * the same name.
  */
 interface Grant {
   readonly name: string;
@@ -29,7 +30,10 @@ interface Grant {
   readonly answer: "allowed" | "permission_denied" | "unauthenticated";
 }
 
-/** The workload of roles, tokens and client certificates. */
+/**
+ * The workload that tests that a change of a role, a token or a client certificate takes effect at
+ * once.
+ */
 export const ACCESS: Workload = {
   rule: "access",
   users: 3,

@@ -11,7 +11,9 @@ import type { Workload } from "./workload.ts";
 
 const KEY = "own/counter";
 
-/** The workload of counters. */
+/**
+ * The workload that tests that each of many concurrent additions to a counter counts exactly once.
+ */
 export const COUNTERS: Workload = {
   rule: "exactlyOnce",
   users: 3,

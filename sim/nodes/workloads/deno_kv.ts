@@ -14,7 +14,10 @@ import type { Draw } from "./draw.ts";
 import { type Contents, digestOf, type Ledger } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
-/** The workload of Deno KV, with `@raftkv/denokv` as its client. */
+/**
+ * The workload that tests Deno KV's watches, atomic writes and lists, with `@raftkv/denokv` as its
+ * client.
+ */
 export const DENO_KV: Workload = {
   rule: "watch",
   users: 3,
@@ -37,7 +40,10 @@ export interface Visit {
   readonly mayRepeat: boolean;
 }
 
-/** Watches a folder's first key, writes the folder, waits for the watch, and lists the folder. */
+/**
+ * Runs one step of the Deno KV workload on a "folder", a group of keys with the same first part. It
+ * watches the folder's first key, writes all its keys, waits for the watch, and lists the folder.
+ */
 export async function visit(kv: DenoKv, { ledger, draw, ...client }: Visit): Promise<void> {
   const length = draw.chance(0.03) ? draw.limit(1_000) : draw.pick([1, 2, 20]);
   const folder = `${length}-${draw.between(1, 2)}`;

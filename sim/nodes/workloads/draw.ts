@@ -4,10 +4,13 @@
 import type { Value } from "@raftkv/client";
 import { pcg32, type Random } from "@raftkv/core";
 
-/** Characters that JSON escapes or that take several bytes: 12 bytes in UTF-8. */
+/**
+ * Characters that JSON escapes or that take several bytes, for generated texts. Together they take
+ * 12 bytes in UTF-8.
+ */
 const AWKWARD = '"\\\né€🦕';
 
-/** A seeded sequence of random choices. */
+/** A seeded source of random numbers, names and values for the workloads. */
 export class Draw {
   readonly random: Random;
   readonly #isSmall: boolean;

@@ -9,7 +9,7 @@ import { revisionOf, storeKeyOf } from "../clients/deno_kv_client.ts";
 import { contentsOf } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
-/** The workload of expiring keys. */
+/** The workload that tests that keys with a time to live expire, and not too early. */
 export const EXPIRY: Workload = {
   rule: "lease",
   users: 6,

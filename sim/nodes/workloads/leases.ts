@@ -20,7 +20,10 @@ import type { Workload } from "./workload.ts";
 
 const TTL_SECONDS = 3;
 
-/** The workload of leases. */
+/**
+ * The workload that tests that a lease keeps its keys while it is renewed, and deletes them when
+ * revoked.
+ */
 export const LEASES: Workload = {
   rule: "lease",
   users: 3,

@@ -29,7 +29,10 @@ export const WRITTEN_ONCE = `${PREFIX}once/`;
 /** The number of keys in a folder, the prefix that one count covers. They fit into one page. */
 const FOLDER_KEYS = 500;
 
-/** The workload of numbers. */
+/**
+ * The workload that tests strict serializability, by writing, reading, counting and watching keys
+ * whose values are unique numbers.
+ */
 export const NUMBERS: Workload = {
   rule: "serializable",
   users: 6,
@@ -37,7 +40,7 @@ export const NUMBERS: Workload = {
   create: ({ ledger }) => new Numbers(ledger),
 };
 
-/** The state that the workload's users share, for one store. */
+/** The steps and the final check of the `NUMBERS` workload, with the state that its clients share. */
 export class Numbers implements Scenario {
   readonly #ledger: Ledger;
   readonly #counts: (Count & { readonly prefix: string })[] = [];

@@ -19,7 +19,7 @@ import type { Workload } from "./workload.ts";
 
 const BYTES = "application/octet-stream";
 
-/** The workload of plain HTTP requests. */
+/** The workload that tests idempotency keys with plain HTTP requests, without the client library. */
 export const PLAIN_HTTP: Workload = {
   rule: "exactlyOnce",
   users: 3,

@@ -21,11 +21,17 @@ const LEASE_MS = 4_000;
  */
 const SLOW_MS = 1.75 * LEASE_MS;
 const MESSAGES_PER_WRITE_MAX = 50;
-/** The number of writes in a step: `many` while a run is short of its required messages. */
+/**
+ * The number of writes in a step of the queue workload. It is `many` while the run must still
+ * enqueue more messages and the queue's backlog is below `BACKLOG_MAX`, and `few` otherwise.
+ */
 const WRITES = { few: 2, many: 300 };
 const BACKLOG_MAX = 5_000;
 
-/** The workload of queues. Each step enqueues messages while it runs a listener of its own. */
+/**
+ * The workload that tests Deno KV's queues. Each step enqueues messages while it runs a listener of
+ * its own.
+ */
 export const QUEUES: Workload = {
   rule: "queue",
   users: 3,

@@ -8,7 +8,7 @@ import { LIMITS } from "@raftkv/core";
 import { contentsOf } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
-/** Frequent writes of values of up to 1 KiB. */
+/** A workload that often writes and reads a few shared keys, with values of up to 1 KiB. */
 export const SMALL_VALUES: Workload = {
   rule: "serializable",
   users: 6,
@@ -16,7 +16,10 @@ export const SMALL_VALUES: Workload = {
   create: registers("data/small/", 1_024),
 };
 
-/** Less frequent writes of values of every size, up to the store's limit. */
+/**
+ * A workload that writes and reads a few shared keys, with values of every size up to the store's
+ * limit.
+ */
 export const LARGE_VALUES: Workload = {
   rule: "serializable",
   users: 3,

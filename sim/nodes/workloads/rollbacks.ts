@@ -17,7 +17,7 @@ import { assert, assertEquals } from "@std/assert";
 import { type Client, put } from "@raftkv/client";
 import type { Workload } from "./workload.ts";
 
-/** The workload of rollbacks. */
+/** The workload that tests that rolling a prefix back to a revision restores its exact values. */
 export const ROLLBACKS: Workload = {
   rule: "backup",
   users: 1,

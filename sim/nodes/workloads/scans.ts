@@ -25,7 +25,10 @@ import type { Workload } from "./workload.ts";
 const PREFIX = "data/";
 const LIMIT = 50;
 
-/** The workload of scans. It only reads. */
+/**
+ * The workload that tests that the routes for browsing the store agree at one revision. It only
+ * reads.
+ */
 export const SCANS: Workload = {
   rule: "serializable",
   users: 3,

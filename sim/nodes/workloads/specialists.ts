@@ -26,7 +26,9 @@ const TTL_SECONDS = 3;
  */
 const PROGRESS_MS_MAX = 30_000;
 
-/** The time within which a client that is making progress must learn of a new member. */
+/**
+ * The time within which a client that is making progress must learn of a new member of the cluster.
+ */
 export const LEARN_MS = 6_000;
 
 interface Rounds {
@@ -35,7 +37,10 @@ interface Rounds {
   readonly report: (round: number | null | undefined) => void;
 }
 
-/** The call of each specialist. A specialist repeats its call whenever the call ends or fails. */
+/**
+ * The kinds of calls, one for each program of `Specialists`. A program repeats its call whenever
+ * the call ends or fails.
+ */
 const CALLS = {
   async "watch"({ kv }, { report }) {
     for await (const event of kv.watch<number>({ key: KEY })) {
@@ -64,9 +69,14 @@ const CALLS = {
   },
 } satisfies Record<string, (user: User, rounds: Rounds) => Promise<void>>;
 
-/** One program for each kind of call. */
+/**
+ * Runs client programs that each make only one kind of call, and checks that all of them make
+ * progress.
+ */
 export class Specialists<U extends User> implements AsyncDisposable {
-  /** The programs, by the names of their calls. Delete one to exempt it from later probes. */
+  /**
+   * The programs, by the names of their calls. Delete one to exempt it from later calls of `probe`.
+   */
   readonly users = new Map<string, U>();
   readonly #reported = new Map<string, number>();
   #round = 0;

@@ -18,12 +18,12 @@ import { type Contents, contentsOf } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
 /**
- * The largest total size of a folder's values. The old and the new values, with their keys, then
- * nearly fill the response of a transaction.
+ * The largest total size of the values that one transaction writes. The old and the new values,
+ * with their keys, then nearly fill the response of the transaction.
  */
 const FOLDER_BYTES_MAX = LIMITS.commitAnswerBytesMax / 2 - 16_384;
 
-/** The workload of transactions. */
+/** The workload that tests that no reader sees half of a transaction. */
 export const TRANSACTIONS: Workload = {
   rule: "atomic",
   users: 3,

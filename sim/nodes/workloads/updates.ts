@@ -12,7 +12,9 @@ import type { Workload } from "./workload.ts";
 
 const KEY = "own/document";
 
-/** The workload of updates. */
+/**
+ * The workload that tests that concurrent calls of `kv.update` are neither lost nor applied twice.
+ */
 export const UPDATES: Workload = {
   rule: "exactlyOnce",
   users: 3,

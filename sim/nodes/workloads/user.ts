@@ -15,7 +15,7 @@ import type { Draw } from "./draw.ts";
 export interface UserOptions {
   /** The options for the user's client libraries. */
   readonly connect: ConnectOptions & { readonly timers: Timers; readonly timeoutMs: number };
-  /** Sends a request without a library. */
+  /** Sends an HTTP request without a client library. */
   readonly fetch: Fetch;
   readonly draw: Draw;
   /** Creates `User.client`, which decides the protocol for workloads that can use any protocol. */
@@ -32,7 +32,10 @@ export const PROTOCOLS = {
     denoKvClient(user.openKv("data").then((kv) => user.resources.use(kv))),
 } as const;
 
-/** One client program. Disposing of it closes its connections. */
+/**
+ * One client program of a workload, with its connections, clock and randomness. Disposing of it
+ * closes its connections.
+ */
 export class User implements AsyncDisposable {
   readonly options: UserOptions;
   readonly draw: Draw;
@@ -60,7 +63,7 @@ export class User implements AsyncDisposable {
     return openKv({ ...this.options.connect, database });
   }
 
-  /** Returns the present revision of the store. */
+  /** Returns the current revision of the store. */
   async revision(): Promise<number> {
     return (await this.kv.listPage({ prefix: "data/none" })).revision;
   }

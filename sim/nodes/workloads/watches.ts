@@ -21,7 +21,7 @@ const BUSY_FOLDERS = [
 ];
 const QUIET_WATCHES_MAX = 100;
 
-/** The workload of watches. */
+/** The workload that tests that watches deliver every event, once and in order. */
 export const WATCHES: Workload = {
   rule: "watch",
   users: 6,

@@ -14,21 +14,30 @@ import type { Rule } from "../rules.ts";
 import { contentsOf, type Ledger } from "./checkers/ledger.ts";
 import type { User } from "./user.ts";
 
-/** The prefixes whose keys the ledger checks. Every write to such a key must use the ledger. */
+/**
+ * The prefixes whose keys the `Ledger` checks. Every write to such a key must go through
+ * `Ledger.write`.
+ */
 export const LEDGER_PREFIXES: readonly string[] = ["data/", "deno/data/"];
 
-/** The prefixes whose keys workloads check themselves. */
+/** The prefixes whose keys the workloads check themselves, without the `Ledger`. */
 export const OWN_PREFIXES: readonly string[] = ["own/", "deno/own/", "deno/rounds/", "raftkv/"];
 
 /** The definition of a workload. */
 export interface Workload<Context = WorkloadContext> {
-  /** The invariant under which a failed plain assertion is reported. A checker names its own. */
+  /**
+   * The invariant under which a failed `assert` of the workload is reported. A `BrokenRule` names
+   * its own.
+   */
   readonly rule: Rule;
   /** The number of concurrent users. */
   readonly users: number;
   /** The mean pause of a user between two steps. */
   readonly pauseMs: number;
-  /** Whether the users get the root token, instead of a token for the prefixes above. */
+  /**
+   * Whether the users get the root token, instead of a token that covers only the workloads'
+   * prefixes.
+   */
   readonly isRoot?: boolean;
   /** Creates the state that the workload's users share in one run. */
   create(context: Context): Scenario;
@@ -49,11 +58,11 @@ export interface WorkloadContext {
   readonly certify?: (name: string) => TlsOptions;
 }
 
-/** The state and the actions of a workload in one run. */
+/** One workload's state in one run, with the step that its users repeat and its final check. */
 export interface Scenario {
   /** Makes a few requests, and checks their responses. It throws if a request fails. */
   step(user: User): Promise<void>;
-  /** Makes the final checks that the ledger does not cover. It runs as root, while no step runs. */
+  /** Makes the final checks that the `Ledger` does not cover. It runs as root, while no step runs. */
   verify?(user: User): Promise<void>;
   /** Whether the workload has work left, so that the run needs another round of steps. */
   isUnfinished?(): boolean;

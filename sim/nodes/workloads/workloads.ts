@@ -19,7 +19,7 @@ import { TRANSACTIONS } from "./transactions.ts";
 import { UPDATES } from "./updates.ts";
 import { WATCHES } from "./watches.ts";
 
-/** The workloads, by the names that `--only` takes. */
+/** All workloads, by the names that the flag `--only` takes. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "numbers": NUMBERS,
   "small-values": SMALL_VALUES,

@@ -9,7 +9,10 @@ import type { World } from "./world.ts";
  */
 export const CHUNK_BYTES_MAX = 16_384;
 
-/** Carries chunks at a fixed rate, first come, first served. */
+/**
+ * A link with limited bandwidth. It carries chunks of bytes at a fixed rate, first come, first
+ * served.
+ */
 export class Bottleneck {
   /** The total number of bytes passed to `carry`. */
   carriedBytes = 0;

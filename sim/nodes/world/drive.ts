@@ -16,7 +16,7 @@ export const IO_ERROR = "Input/output error";
 /** The kind of an operation on a disk. */
 export type OperationKind = DiskOperation["kind"] | "read";
 
-/** A disk that outlives the processes of its machine. */
+/** The simulated disk of one machine. Its files survive the machine's processes. */
 export class Drive {
   /**
    * Direct access to the files, which takes no virtual time. The operator and the checks use it.
@@ -53,7 +53,7 @@ export class Drive {
     return files.capacityBytes < CAPACITY_BYTES && files.capacityBytes - files.usedBytes < 2 ** 20;
   }
 
-  /** Ends the added delay, the I/O errors and the lack of space. Damaged files stay damaged. */
+  /** Ends the added delay, the I/O errors and the lack of space. Corrupt files stay corrupt. */
   mend(): void {
     this.extraMs = 0;
     this.fails = null;
@@ -117,10 +117,13 @@ export interface FileCopy {
   readonly bytes: Uint8Array;
 }
 
-/** The capacity of a disk. Faults lower it to simulate other files that take up space. */
+/**
+ * The normal capacity of a simulated disk. Faults lower it to simulate other files that take up
+ * space.
+ */
 export const CAPACITY_BYTES = 2 ** 30;
 
-/** The time of an operation that the page cache serves. */
+/** The mean duration of a disk operation other than a sync, which the page cache serves. */
 const CACHED_MS = 0.05;
 const HANG_POLL_MS = 20;
 

@@ -94,7 +94,7 @@ function encodeRequest(url: URL, { method = "GET", headers, body }: RequestInit)
   return concatBytes([requestHead(method, url, all), bytes]);
 }
 
-/** A request whose response has begun. */
+/** An HTTP request whose response has begun to arrive, with the connection that carries it. */
 interface Exchange {
   readonly reader: SocketReader;
   readonly signal: AbortSignal;

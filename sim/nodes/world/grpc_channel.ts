@@ -13,7 +13,7 @@ export class GrpcFailure extends Error {
   override readonly name = "GrpcFailure";
 }
 
-/** A call of a method. */
+/** One gRPC call: the method's path, the request message and its metadata. */
 export interface GrpcCall {
   readonly path: string;
   /** The only message of the request, including its five-byte gRPC prefix. */

@@ -11,7 +11,7 @@ export const DRIFT_MAX = 0.02;
 /** The shortest delay of a timer, as in the real runtime. */
 const TIMER_MS_MIN = 1;
 
-/** A clock that outlives the processes of its machine. */
+/** The clock of one simulated machine. Its date offset and rate survive the machine's processes. */
 export class HardwareClock {
   /** The amount by which a fault has set the date ahead. It is negative if the date is behind. */
   aheadMs = 0;

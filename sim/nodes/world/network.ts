@@ -8,7 +8,10 @@ import type { Process, Resource } from "./process.ts";
 import { RETRANSMIT_MS_MAX, type Route, Socket } from "./socket.ts";
 import type { World } from "./world.ts";
 
-/** A partition. It returns true if packets from one IP address to the other are dropped. */
+/**
+ * A network partition, as a function that returns true if packets from one IP address to the other
+ * are dropped.
+ */
 export type Cut = (from: string, to: string) => boolean;
 
 /** A listening port. Like a kernel, it queues new connections even while its process is paused. */
@@ -61,9 +64,9 @@ export class Port implements Resource {
   }
 }
 
-/** The network of a run. */
+/** The simulated TCP network between all nodes and clients of a run. */
 export class Network {
-  /** The partitions in force. */
+  /** The network partitions that are currently active. */
   readonly cuts = new Set<Cut>();
   /** The addresses of machines that have no power or are gone. Packets to them are dropped. */
   readonly silent = new Set<string>();
@@ -77,7 +80,7 @@ export class Network {
   readonly #prng: Prng;
   readonly #latencyMs: number;
   readonly #ports = new Map<string, Port>();
-  /** The slow links, by the address of their machine. */
+  /** The links with limited bandwidth, by the IP address of their machine. */
   readonly #slowLinks = new Map<string, { readonly up: Bottleneck; readonly down: Bottleneck }>();
   #lastDropMs = -Infinity;
 
@@ -170,7 +173,7 @@ export class Network {
   }
 }
 
-/** Linux retransmits a SYN after pauses of 1, 2, 4, … 64 seconds. */
+/** The first pause before a SYN is retransmitted. Linux pauses for 1, 2, 4, … 64 seconds. */
 const SYN_MS_MIN = 1_000;
 const SYN_MS_MAX = 64_000;
 

@@ -5,8 +5,9 @@ import { pcg32, type Random } from "@raftkv/core";
 import { logUniform, randomExponentialMs } from "@raftkv/sim/internal";
 
 /**
- * The random generator of one part of a run. The parts do not share a generator, so leaving one
- * part out changes the draws of the others as little as possible.
+ * The random generator of one part of a run, such as the network or one disk. The parts do not
+ * share a generator, so leaving one part out changes the random numbers of the others as little as
+ * possible.
  */
 export class Prng {
   /** Returns a number in [0, 1). */

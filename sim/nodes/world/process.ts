@@ -8,7 +8,7 @@
 import { WALL_AT_START_MS } from "@raftkv/sim/internal";
 import type { World } from "./world.ts";
 
-/** Something that the operating system takes back when a process ends. */
+/** A socket or a listening port, which the operating system closes when its process ends. */
 export interface Resource {
   /** Closes the resource. After a power cut, the other end of a connection is not notified. */
   release(isPowerCut: boolean): void;
@@ -16,7 +16,7 @@ export interface Resource {
 
 /** One process of a node or a client, from its start until it is killed. */
 export class Process {
-  /** The IP address of its machine. */
+  /** The IP address of the machine on which the process runs. */
   readonly address: string;
   /** The open sockets and ports. */
   readonly resources = new Set<Resource>();
@@ -55,7 +55,7 @@ export class Process {
   }
 
   /**
-   * The time by which the process is ahead of the world's clock, because of the CPU time that it
+   * How far the process's own time is ahead of the simulation's, because of the CPU time that it
    * has used. Its packets and timers are delayed by as much.
    */
   get aheadMs(): number {

@@ -12,11 +12,14 @@ import type { World } from "./world.ts";
 export interface Route {
   /** Whether packets pass. */
   isOpen(): boolean;
-  /** Returns the link that limits the bandwidth, if one does. */
+  /**
+   * Returns the link that limits the bandwidth of this route; undefined if the bandwidth is
+   * unlimited.
+   */
   bottleneck(): Bottleneck | undefined;
-  /** Draws the delay of one packet. */
+  /** Returns a random delay for one packet. */
   latencyMs(): number;
-  /** Draws how many of the remaining `sizeBytes` bytes go into the next packet. */
+  /** Decides at random how many of the remaining `sizeBytes` bytes go into the next packet. */
   packetBytes(sizeBytes: number): number;
 }
 
@@ -28,7 +31,7 @@ export class Socket implements Resource {
   readonly #world: World;
   readonly #route: Route;
   #peer!: Socket;
-  /** The packets that have yet to pass a bottleneck. */
+  /** The packets that wait for a link with limited bandwidth. */
   #queued: Packet[] = [];
   #inFlight: Packet[] = [];
   /** The number of packets that were due to arrive while a partition blocked the route. */
@@ -174,8 +177,8 @@ export class Socket implements Resource {
   }
 
   /**
-   * Sends the queued packets. Over a bottleneck it sends one chunk, and the next after that has
-   * passed.
+   * Sends the queued packets. On a link with limited bandwidth it sends one chunk, and the next
+   * only after that one has passed.
    */
   #drainQueue(): void {
     const queued = this.#queued;

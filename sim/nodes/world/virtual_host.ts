@@ -11,7 +11,7 @@ import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
 import { VirtualWebSocket } from "./web_socket.ts";
 
-/** The simulated hardware on which a process runs. */
+/** The simulated network, disk, clock and source of randomness on which a node's process runs. */
 export interface Hardware {
   readonly network: Network;
   readonly drive: Drive;
@@ -21,7 +21,7 @@ export interface Hardware {
   readonly memoryBytes?: number;
 }
 
-/** Returns the host of a process. */
+/** Returns the `Host` through which the production code of a node uses the simulated hardware. */
 export function virtualHost(
   process: Process,
   { network, drive, prng, clock, memoryBytes = GIB }: Hardware,

@@ -7,7 +7,7 @@ import type { Process } from "./process.ts";
 import type { Socket } from "./socket.ts";
 import { integerOf, requestHead, SocketReader } from "./socket_reader.ts";
 
-/** The fields of all events. */
+/** An event of a `VirtualWebSocket`. All types of events share these fields. */
 interface SocketEvent {
   readonly data: unknown;
   readonly code: number;

@@ -12,7 +12,7 @@ import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { type Mark, type Rule, RULES } from "../rules.ts";
 import { Prng } from "./prng.ts";
 
-/** Everything that the parts of a run share. */
+/** The event loop of one simulated run, with its virtual time, its trace and its first violation. */
 export class World {
   readonly queue = new EventQueue();
   readonly trace = new Trace(this.queue);
@@ -121,7 +121,7 @@ export class World {
     task().catch(this.onUncaught);
   }
 
-  /** Runs events until `script` has ended or an invariant is violated. */
+  /** Runs the simulation until `script` has ended or an invariant is violated. */
   async run(script: () => Promise<void>): Promise<void> {
     const { queue } = this;
     let isOver = false;

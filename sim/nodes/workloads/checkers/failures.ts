@@ -31,7 +31,10 @@ export const check = Object.fromEntries(
   }]),
 ) as Readonly<Record<Rule, Assertion>>;
 
-/** The error codes that faults and an operator's procedures can cause, with any state machine. */
+/**
+ * The error codes of an unavailable cluster, which faults and an operator's procedures can cause
+ * with any state machine.
+ */
 export const UNAVAILABLE: ReadonlySet<string> = new Set([
   "no_response",
   "no_leader",
@@ -52,7 +55,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   "precondition_failed",
 ]);
 
-/** Whether an error is the failure of a request. */
+/** Whether an error is an ordinary failed request, as opposed to a violated invariant or a bug. */
 export function isFailure(error: unknown): error is KvError | Failure {
   return error instanceof KvError || error instanceof Failure;
 }

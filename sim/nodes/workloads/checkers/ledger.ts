@@ -42,10 +42,10 @@ export interface Version {
   readonly version?: number;
 }
 
-/** Existing keys and their values. */
+/** The keys that exist, each with the digest and revision of its value. */
 export type Contents = ReadonlyMap<string, Version>;
 
-/** Selects keys. */
+/** A predicate that selects keys. */
 export type Matcher = (key: string) => boolean;
 
 interface Write {
@@ -95,8 +95,8 @@ export function contentsOf(entries: readonly (StoredEntry | null)[]): Contents {
 }
 
 /**
- * The record of all writes since the last call of `settle`. Its methods throw a `BrokenRule` for a
- * response that the recorded writes cannot explain.
+ * Records the clients' writes since the last call of `settle`, and checks reads against them. Its
+ * methods throw a `BrokenRule` for a response that the recorded writes cannot explain.
  */
 export class Ledger {
   /** The highest revision that a client knows of. */
@@ -121,8 +121,9 @@ export class Ledger {
    * may repeat it.
    */
   allowRepetitions(changes: readonly Change[]): void {
-    // `witness` ties a write to a revision only if no other write explains the value. Two equal
-    // open writes are therefore never tied, and can explain any number of repetitions.
+    // The method `witness` ties a write to a revision only if no other write explains the value.
+    // Two equal writes of unknown outcome are therefore never tied, and can explain any number of
+    // repetitions.
     for (const change of [...changes, ...changes]) this.#open(change);
     for (const { key } of changes) this.#historyOf(key).versionMax = Infinity;
   }
@@ -199,7 +200,10 @@ export class Ledger {
     }
   }
 
-  /** Iterates over the writes that were acknowledged or seen. */
+  /**
+   * Yields the key and revision of each write to a matching key that was acknowledged, or that a
+   * read saw.
+   */
   *changes(matches: Matcher): Generator<{ key: string; revision: number }> {
     for (const [key, { writes }] of this.#histories) {
       if (!matches(key)) continue;
@@ -212,7 +216,10 @@ export class Ledger {
     return this.changes(matches).reduce((last, { revision }) => Math.max(last, revision), 0);
   }
 
-  /** Yields the coverage marks, the names of situations that runs must reach, for the writes. */
+  /**
+   * Yields the coverage marks that the recorded writes have reached, such as a write of unknown
+   * outcome that took effect.
+   */
   *marks(): Generator<Mark> {
     for (const { outcome, seenAt } of this.#histories.values().flatMap(({ writes }) => writes)) {
       if (outcome === "refused") yield "a write is reported as not applied";
@@ -245,7 +252,10 @@ export class Ledger {
     }
   }
 
-  /** Records a write as open. Returns the function that records and checks its outcome. */
+  /**
+   * Records a write whose outcome is not known yet. Returns the function that records and checks
+   * its outcome.
+   */
   #open(
     { key, value, ttlMs = Infinity, isDated = false }: Change,
   ): (outcome: number | null | "refused") => void {
@@ -313,7 +323,10 @@ export class Ledger {
   }
 }
 
-/** Returns the writes that may have stored `found`. Each write takes effect at most once. */
+/**
+ * Returns the recorded writes that may have stored the value `found`. Each takes effect at most
+ * once.
+ */
 function sourcesOf({ writes }: KeyHistory, found: Version): Write[] {
   return writes.filter(({ digest, after, outcome, seenAt = found.revision }) =>
     digest === found.digest && after < found.revision &&

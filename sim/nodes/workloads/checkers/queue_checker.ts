@@ -20,7 +20,7 @@
 
 import { check, isNotApplied } from "./failures.ts";
 
-/** The number of attempts that each message gets. */
+/** The number of delivery attempts that a queue gives each message. */
 const ATTEMPTS = 2;
 
 /** A message of the workload. The handler always throws for a message with `isPoison`. */
@@ -29,7 +29,9 @@ export interface Message {
   readonly isPoison: boolean;
 }
 
-/** The workload's observations of one listener. */
+/**
+ * What the workload has observed of one queue listener, to decide whether its lease may have ended.
+ */
 export interface Listener {
   readonly leaseMs: number;
   /** The last time at which the listener was seen alive; Infinity once it has stopped normally. */
@@ -49,11 +51,11 @@ export interface Span {
   toMs: number;
 }
 
-/** One call of a handler. */
+/** One call of a queue listener's handler with a message. */
 export interface Delivery {
   readonly listener: Listener;
   readonly atMs: number;
-  /** The last time at which the handler found its signal not aborted. */
+  /** The last time at which the handler found its abort signal not aborted. */
   heldMs: number;
   /** Whether the handler has finished without throwing. */
   isHandled: boolean;
@@ -64,7 +66,7 @@ interface Fate extends Message {
   readonly deliveries: Delivery[];
 }
 
-/** Compares deliveries with what was enqueued. */
+/** Checks that a queue delivers each enqueued message, and delivers it again only with a reason. */
 export class QueueChecker {
   /** The number of messages whose write has succeeded. */
   acknowledged = 0;
@@ -89,7 +91,7 @@ export class QueueChecker {
     this.acknowledged += fates.length;
   }
 
-  /** Notes the call of a handler. */
+  /** Records that a listener's handler was called with the message `id`. */
   onDelivery(id: number, delivery: Delivery): void {
     this.#fates[id]!.deliveries.push(delivery);
   }

@@ -24,7 +24,8 @@ export interface Watched {
 }
 
 /**
- * Checks the messages of one watch as they arrive, and their completeness when the ledger settles.
+ * Checks the messages of one watch as they arrive. It checks that none is missing when
+ * `Ledger.settle` is called.
  */
 export class WatchChecker {
   /** The revision up to which the watch claims to have delivered all events. */
