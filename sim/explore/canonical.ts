@@ -11,7 +11,10 @@ export interface Writing {
   readonly nowMs: number;
 }
 
-/** The fields that distinguish no states: options, clocks, and values that follow from others. */
+/**
+ * The fields that the canonical text omits, because they must not make two states differ: options,
+ * clocks, and values that follow from other fields.
+ */
 const LEFT_OUT: ReadonlySet<string> = new Set([
   "timing",
   "windows",
@@ -26,7 +29,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   // Lease reads are off. The simulator tests them under wrong clocks.
   "lease",
   "leaseUntilMs",
-  // Early suspicion and deferred messages are off too. They only change when things happen.
+  // The failure detector and the deferring of messages are off too. They only affect timing.
   "detector",
   "deferredUntilMs",
   "roundStartedMs",
@@ -48,7 +51,10 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "tickets",
 ]);
 
-/** The lists whose order has no meaning. They are sorted after the renaming. */
+/**
+ * The names of the array fields whose order has no meaning. They are sorted after the nodes are
+ * renamed.
+ */
 const SETS: ReadonlySet<string> = new Set([
   "now",
   "held",
@@ -60,7 +66,10 @@ const SETS: ReadonlySet<string> = new Set([
   "candidates",
 ]);
 
-/** The fields that hold a point in time. Only its distance from now counts, up to `LONGS_MAX`. */
+/**
+ * Matches the names of fields that hold a point in time. The canonical text has only the distance
+ * of such a time from now, in election timeouts and at most `LONGS_MAX`.
+ */
 const MOMENT =
   /^(?:heartbeatDue|leaderContact|electionDeadline|deadline|lastContact|\w*[sS]ince|sentAt)Ms$/;
 

@@ -11,15 +11,15 @@ import { Messages } from "./messages.ts";
 import { withEvent } from "./rule_broken.ts";
 import { checkPair } from "./rules.ts";
 
-/** Bounds of the search. */
+/** Limits on what may happen along one path of the search. They keep the number of states finite. */
 export interface Bounds {
-  /** The number of terms beyond the highest one of the initial state. */
+  /** The most terms that the nodes may advance beyond the highest term of the initial state. */
   readonly terms: number;
-  /** Commands that clients propose. */
+  /** The most commands that clients may propose along one path. */
   readonly entries: number;
-  /** Crashes, each followed by a restart at some later time. */
+  /** The most crashes along one path. A crashed node restarts from its disk. */
   readonly crashes: number;
-  /** Reads that clients ask for. */
+  /** The most reads that clients may request along one path. */
   readonly reads: number;
 }
 
@@ -33,27 +33,30 @@ const COUNTERS: Readonly<Partial<Record<EventKind, keyof Used>>> = {
   crash: "crashes",
 };
 
-/** A state of the cluster. Each part is the id of an interned value. */
+/**
+ * A state of the explored cluster. It consists of ids, which refer to values that `ClusterModel`
+ * interns.
+ */
 export interface State {
-  /** The states of the three nodes. */
+  /** The ids of the three nodes' states. */
   readonly locals: readonly number[];
-  /** Facts that no crash erases. */
+  /** The id of the `History`: the leaders, votes and committed entries so far. */
   readonly history: number;
-  /** Used part of the bounds. */
+  /** The id of the `Used` counts: the proposals, crashes and reads so far. */
   readonly used: number;
-  /** Messages in the network, in ascending order. */
+  /** The ids of the messages in the network, in ascending order. */
   readonly messages: readonly number[];
 }
 
 /** The difference that one event makes to a state. */
 export interface Change extends Omit<State, "locals" | "messages"> {
-  /** The event, packed. */
+  /** The event, packed into a number by `packEvent`. */
   readonly event: number;
-  /** Node at which it happens. */
+  /** The node at which the event happens: 0, 1 or 2. */
   readonly node: number;
-  /** Next state of the node. */
+  /** The id of that node's state after the event. */
   readonly local: number;
-  /** New messages in the network, in ascending order. */
+  /** The ids of the messages that the event adds to the network, in ascending order. */
   readonly added: readonly number[];
   /** The coverage marks that the event reaches. */
   readonly marks: readonly Mark[];
@@ -69,14 +72,17 @@ export class ClusterModel {
   readonly #usedAfterEach = new Map<string, number>();
   #termMax: Term;
 
-  /** Makes the tables. Terms are bounded once {@linkcode ClusterModel.bound} is called. */
+  /** Creates an empty model. Terms are unlimited until {@linkcode ClusterModel.bound} is called. */
   constructor(bounds: Bounds) {
     this.bounds = bounds;
     this.#termMax = Number.MAX_SAFE_INTEGER as Term;
     this.locals = new NodeStates(this.messages, () => this.#termMax);
   }
 
-  /** Makes a state the start of the search. Returns it with none of the bounds used. */
+  /**
+   * Makes `state` the start of the search, from which the bound on terms counts. Returns the state
+   * with its counts of proposals, crashes and reads reset to 0.
+   */
   bound(state: State): State {
     const terms = state.locals.map((local) => this.locals.at(local).view.term);
     this.#termMax = Math.max(...terms) + this.bounds.terms as Term;
@@ -95,10 +101,10 @@ export class ClusterModel {
   }
 
   /**
-   * Visits each change of a state that is within the bounds.
+   * Calls `visit` for each transition from `state` that the bounds allow.
    *
    * @param visit Called with each change, which is valid only during the call.
-   * @throws {RuleBroken} if a rule is broken
+   * @throws {RuleBroken} if an event violates an invariant
    */
   changes(state: State, visit: (change: Change) => void): void {
     const used = this.#used.kept[state.used] as Used;
@@ -134,7 +140,7 @@ export class ClusterModel {
     };
   }
 
-  /** Returns the leaders, votes and committed entries up to a state. */
+  /** Returns the leaders, votes and committed entries on the path that led to `state`. */
   historyOf(state: State): History {
     return this.#histories.kept[state.history] as History;
   }
@@ -154,7 +160,10 @@ export class ClusterModel {
     return sum;
   }
 
-  /** Updates `sum` in place, from that of a state to that of the state after a change. */
+  /**
+   * Updates `sum` in place, from the fingerprint sum of `state` to that of the state after
+   * `change`.
+   */
   move(sum: Uint32Array, state: State, change: Change): void {
     subtract(sum, this.locals.lanes, state.locals[change.node] as number);
     add(sum, this.locals.lanes, change.local);
@@ -172,7 +181,7 @@ export class ClusterModel {
   /**
    * Returns the change that one event makes, or null if it makes none.
    *
-   * @throws {RuleBroken} if a rule is broken
+   * @throws {RuleBroken} if the event violates an invariant
    */
   changeBy(state: State, event: Event): Change | null {
     const packed = packEvent(event);

@@ -1,7 +1,7 @@
 // The events of the explored cluster. Each packs into one small number, because the search keeps
 // millions of them to reconstruct the path to a state.
 
-/** The kinds of events. */
+/** The kinds of events that the search tries at a node. */
 export const KINDS = [
   "message",
   "timer",
@@ -12,12 +12,11 @@ export const KINDS = [
   "crash",
 ] as const;
 
-/** Kinds of events. */
 export type EventKind = typeof KINDS[number];
 
 /** One step of the explored cluster. */
 export interface Event {
-  /** Node at which it happens: 0, 1 or 2. */
+  /** The node at which the event happens: 0, 1 or 2. */
   readonly node: number;
   readonly kind: EventKind;
   /**
@@ -25,11 +24,11 @@ export interface Event {
    * read begins. For a crash, it is 1 if the batch in flight survives. It is below 2^25.
    */
   readonly argument: number;
-  /** Whether the disk at once finishes the writes that this event causes. */
+  /** Whether the node's disk instantly finishes the writes that this event causes. */
   readonly keepsUp: boolean;
 }
 
-/** Packs an event. */
+/** Encodes an event as one integer, which takes less memory than the object. */
 export function packEvent({ node, kind, argument, keepsUp }: Event): number {
   return ((argument * 8 + KINDS.indexOf(kind)) * 2 + (keepsUp ? 1 : 0)) * 3 + node;
 }

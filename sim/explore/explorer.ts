@@ -19,7 +19,7 @@ export interface ExploreOptions extends Bounds {
   readonly depth: number;
   /** The number of distinct states after which the search stops, even within a depth. */
   readonly states: number;
-  /** Called after each depth that is complete. */
+  /** Called with a report each time the search has visited all states of one more depth. */
   readonly onDepth?: (report: ExploreReport) => void;
 }
 
@@ -27,41 +27,55 @@ export interface ExploreOptions extends Bounds {
 export interface ExploreReport {
   /** The number of events up to which the search has visited every state. */
   readonly depth: number;
-  /** Distinct states, up to the names of the nodes. */
+  /**
+   * The number of distinct states visited. States that differ only in the names of the nodes count
+   * once.
+   */
   readonly states: number;
-  /** Distinct states that were found at the last depth, complete or not. */
+  /**
+   * The number of new states found at the last depth, even if the search stopped within that depth.
+   */
   readonly frontier: number;
   /** The number of transitions that the search has followed. */
   readonly steps: number;
-  /** Distinct states of single nodes. */
+  /** The number of distinct states of a single node that the search has seen. */
   readonly nodeStates: number;
-  /** Distinct messages. */
+  /** The number of distinct Raft messages that the search has seen. */
   readonly messages: number;
-  /** Inputs that were given to the core. */
+  /** The number of times that the search gave the Raft core an input whose outcome was not cached. */
   readonly coreSteps: number;
-  /** Number of states that were first reached by an event with a mark. */
+  /**
+   * For each coverage mark, the number of states that were first reached by an event with that
+   * mark.
+   */
   readonly marks: ReadonlyMap<Mark, number>;
   /** Whether the search has visited every state within the bounds. */
   readonly isExhausted: boolean;
-  /** The rule that was broken, and the events that lead there; null if none was. */
+  /** The invariant that was violated, and the events that lead there; null if none was. */
   readonly violation: Violation | null;
 }
 
-/** A broken rule, and the events that lead to it. */
+/** A violated invariant, and the events that lead to the violation. */
 export interface Violation {
-  /** Broken rule. */
+  /** The error that names the violated invariant. */
   readonly error: RuleBroken;
-  /** The events, packed, from the start on. */
+  /** The events from the initial state to the violation. {@linkcode Explorer.tell} describes them. */
   readonly path: readonly number[];
 }
 
-/** A search from one start. */
+/**
+ * Searches the states of a three-node Raft cluster breadth first, and checks invariants at each
+ * event.
+ */
 export class Explorer {
   readonly #world: ClusterModel;
   readonly #start: State;
   readonly #options: ExploreOptions;
   readonly #visited = new Visited();
-  /** Predecessor of each state, and the event that led from it. */
+  /**
+   * For each visited state, the number of its predecessor. `#events` has the event that led from
+   * there.
+   */
   readonly #parents: number[] = [];
   readonly #events: number[] = [];
   readonly #sum = new Uint32Array(LANES);
@@ -75,7 +89,10 @@ export class Explorer {
     this.#start = startOf(this.#world, options.start);
   }
 
-  /** Searches as far as the options say, or up to the first broken rule. */
+  /**
+   * Runs the search until it reaches a limit in the options, finds no new state, or finds a
+   * violation.
+   */
   run(): ExploreReport {
     const { depth, onDepth } = this.#options;
     let layer: Layer = [{ state: this.#start, number: this.#add(-1, -1) }];
@@ -94,7 +111,10 @@ export class Explorer {
     return this.#report({ depth: reached, frontier: layer.length, violation: null });
   }
 
-  /** Describes the path from the start on, so that a person can follow it. */
+  /**
+   * Describes a sequence of events, such as {@linkcode Violation.path}, as lines of text for a
+   * person.
+   */
   tell(path: readonly number[]): string[] {
     return formatTrace(this.#world, this.#start, path);
   }
@@ -132,8 +152,8 @@ export class Explorer {
   }
 
   /**
-   * Marks a state as visited, and returns whether it was new. The smallest of its sums under all
-   * renamings of the nodes identifies it.
+   * Marks a state as visited, and returns whether it was new. `sum` holds the state's fingerprint
+   * under each renaming of the nodes, and the smallest of these identifies the state.
    */
   #isNew(sum: Uint32Array): boolean {
     let high = sum[0] as number;
@@ -186,7 +206,6 @@ class Visited {
   #keys = new Uint32Array(2 << 16);
   #size = 0;
 
-  /** Number of states. */
   get size(): number {
     return this.#size;
   }

@@ -10,10 +10,10 @@
 import type { NodeId } from "@raftkv/core/raft";
 import { canonical } from "./canonical.ts";
 
-/** The three nodes. */
+/** The ids of the three nodes of the explored cluster. */
 export const NODES: readonly NodeId[] = ["n1", "n2", "n3"] as NodeId[];
 
-/** The six permutations of their names. */
+/** The six permutations of the three node ids, each as a map from old to new id. */
 const RENAMINGS: readonly ReadonlyMap<string, NodeId>[] = [
   [0, 1, 2],
   [0, 2, 1],
@@ -46,26 +46,29 @@ function hashInto(lanes: Uint32Array, at: number, text: string): void {
   lanes[at + 1] = two;
 }
 
-/** A value, and the clock to which its times are relative. */
+/** A value to intern, with the current time of the clock to which the times in the value refer. */
 export interface Content {
   readonly value: unknown;
-  /** The clock, or 0 if the value holds no times. */
+  /** The current time of the value's clock, or 0 if the value holds no times. */
   readonly nowMs: number;
 }
 
 /** Gives each distinct value an id and a fingerprint, so that states can be compared by numbers. */
 export class Interner<Value> {
-  /** Values by number. */
+  /** The interned values, indexed by id. */
   readonly kept: Value[] = [];
   readonly #ids = new Map<string, number>();
   #lanes = new Uint32Array(1024 * LANES);
 
-  /** The fingerprints, by number. */
+  /** The fingerprints of the interned values: `LANES` words for each id, in the order of the ids. */
   get lanes(): Uint32Array {
     return this.#lanes;
   }
 
-  /** Returns the id of a content. If the content is new, `keep` makes the value to store. */
+  /**
+   * Returns the id of `content`. If no equal content was interned before, it stores the result of
+   * `keep`.
+   */
   idOf(content: Content, keep: () => Value): number {
     const text = canonical(content.value, { rename: AS_NAMED, nowMs: content.nowMs });
     const known = this.#ids.get(text);

@@ -5,7 +5,9 @@ import type { EventKind } from "./event.ts";
 import { NODES } from "./fingerprint.ts";
 import type { ClusterModel, State } from "./cluster_model.ts";
 
-/** The names of the starts. */
+/**
+ * The names of the states from which a search can begin. {@linkcode INITIAL_STATES} describes them.
+ */
 export type StartName = "new" | "led" | "torn" | "back";
 
 /** Description of each initial state. */
@@ -17,7 +19,9 @@ export const INITIAL_STATES: Readonly<Record<StartName, string>> = {
   back: "as torn; then n1 came to lead again, with n3: figure 8 after the election of (c)",
 };
 
-/** Returns an initial state, which a script of events makes from a new cluster. */
+/**
+ * Builds the initial state called `name`, by applying a fixed sequence of events to a new cluster.
+ */
 export function startOf(world: ClusterModel, name: StartName): State {
   const stage = new Stage(world);
   if (name !== "new") lead(stage);
@@ -50,7 +54,10 @@ function comeBack(stage: Stage): void {
   stage.elect(0, [2]);
 }
 
-/** Plays a script of events. The disks finish every write at once. */
+/**
+ * Applies scripted events to a new cluster to build an initial state. Disks finish every write at
+ * once.
+ */
 class Stage {
   state: State;
   readonly #world: ClusterModel;
@@ -72,7 +79,7 @@ class Stage {
     this.state = { ...this.state, messages: [] };
   }
 
-  /** Elects a node with the votes of these nodes. Their own requests are not delivered. */
+  /** Elects `node` with the votes of `voters`. Requests that the voters send are not delivered. */
   elect(node: number, voters: readonly number[]): void {
     this.do(node, "timer");
     while (this.#world.localOf(this.state, node).view.role !== "leader") this.deliver(node, voters);

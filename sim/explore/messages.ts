@@ -6,15 +6,13 @@ import { Interner, NODES } from "./fingerprint.ts";
 
 /** A message with its sender and its receiver. */
 export interface Message {
-  /** Sender. */
   readonly from: NodeId;
-  /** Receiver: 0, 1 or 2. */
+  /** The position of the receiving node in `NODES`: 0, 1 or 2. */
   readonly to: number;
-  /** Content. */
   readonly message: RaftMessage;
 }
 
-/** All messages, by number. */
+/** Gives each distinct message of the search an id, and looks messages up by id. */
 export class Messages {
   readonly #known = new Interner<Message>();
 
@@ -22,7 +20,7 @@ export class Messages {
     return this.#known.kept.length;
   }
 
-  /** The fingerprints, by number. */
+  /** The fingerprints of the messages: `LANES` words for each id, in the order of the ids. */
   get lanes(): Uint32Array {
     return this.#known.lanes;
   }

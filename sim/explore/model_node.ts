@@ -20,7 +20,7 @@ import {
 import { LONG_MS } from "./canonical.ts";
 import { NODES } from "./fingerprint.ts";
 
-/** State that a crash leaves. */
+/** The durable state of an explored node, which survives a crash. */
 export interface Disk {
   /** The durable term and vote. */
   readonly hardState: HardState;
@@ -34,28 +34,34 @@ export const EMPTY_DISK: Disk = {
   entries: [],
 };
 
-/** Inputs of a node. */
+/** An input that the search can give to a node. */
 export type Input =
   | { readonly kind: "message"; readonly from: NodeId; readonly message: RaftMessage }
-  /** Its timer expires: a leader sends heartbeats, and other nodes campaign. */
+  /** The node's timer expires: a leader sends heartbeats, and other nodes campaign. */
   | { readonly kind: "timer" }
-  /** It receives nothing for longer than any timeout. */
+  /** The node receives nothing for longer than any timeout. */
   | { readonly kind: "silence" }
   /** A client proposes the command with this number. */
   | { readonly kind: "propose"; readonly command: number }
-  /** A client asks for a read while this number of entries is committed. */
+  /**
+   * A client requests a read. `committed` is the number of entries that are committed at that time.
+   */
   | { readonly kind: "read"; readonly committed: number }
-  /** The disk finishes the batch. */
+  /** The batch that the node is writing becomes durable. */
   | { readonly kind: "persisted" };
 
-/** A message in the network, with the disk of its sender at the moment it left. */
+/**
+ * A message that a node has sent, with the durable state that the node had when it sent the
+ * message.
+ */
 export interface Sent extends Envelope<RaftMessage> {
   readonly disk: Disk;
 }
 
 /**
- * The timing of the nodes. The heartbeat is so short that no path adds up to a timeout by
- * heartbeats. So states need not differ by the number of heartbeats.
+ * The timing of the explored nodes. The heartbeat interval is so short that heartbeats alone never
+ * add up to an election timeout. States that differ only in the number of heartbeats can thus be
+ * merged.
  */
 const TIMING: RaftTiming = {
   heartbeatMs: 1,
@@ -78,7 +84,7 @@ export class ModelNode {
   #sent: Sent[] = [];
   #grants: ReadState<number>[] = [];
 
-  /** Starts from what the disk holds. */
+  /** Starts a node from the durable state in `disk`. */
   constructor(id: NodeId, disk: Disk) {
     this.id = id;
     this.#disk = disk;
@@ -96,7 +102,7 @@ export class ModelNode {
     this.#drain();
   }
 
-  /** State that a crash would leave now. */
+  /** The node's durable state, which would survive a crash now. */
   get disk(): Disk {
     return this.#disk;
   }
@@ -106,12 +112,12 @@ export class ModelNode {
     return this.#batch;
   }
 
-  /** Its clock. */
+  /** The current time of the node's monotonic clock. */
   get nowMs(): number {
     return this.#nowMs;
   }
 
-  /** Returns all that distinguishes this state of the node from another. */
+  /** Returns the parts of the node that `canonical` serializes to tell its states apart. */
   toJSON(): Record<string, unknown> {
     const { batch, disk, id, node } = this;
     return { id, node, disk, batch, after: this.#after };

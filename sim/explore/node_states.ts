@@ -11,7 +11,10 @@ import { withEvent } from "./rule_broken.ts";
 import { checkGrant, checkSent, checkStep, voteIn } from "./rules.ts";
 import { type View, viewOf } from "./view.ts";
 
-/** Origin of a node's state: an event in another state, or a start from a disk. */
+/**
+ * How the search first reached a node's state: by an event in another state, or by a start from a
+ * disk.
+ */
 type Origin =
   | { readonly kind: "started"; readonly disk: Disk }
   | { readonly kind: "stepped"; readonly from: number; readonly event: number };
@@ -23,7 +26,7 @@ export interface Local {
   /** Whether a batch is being written. */
   readonly isWriting: boolean;
   readonly origin: Origin;
-  /** Outcome of each kind of event and argument that was tried. */
+  /** A cache of the outcomes of the events that were tried in this state, by kind and argument. */
   readonly outcomes: Map<number, readonly Step[]>;
 }
 
@@ -34,7 +37,9 @@ export interface Vote {
   readonly candidate: NodeId;
 }
 
-/** The coverage marks. A search that misses one has covered too little. */
+/**
+ * A coverage mark: a situation that a search should reach. A search that misses one is too shallow.
+ */
 export type Mark =
   | "a node is elected"
   | "entries are cut from a log"
@@ -44,17 +49,17 @@ export type Mark =
 
 /** Outcome of an event for a node. */
 export interface Step {
-  /** The event, packed. */
+  /** The event, packed into a number by `packEvent`. */
   readonly event: number;
-  /** Next state. */
+  /** The id of the node's state after the event. */
   readonly to: number;
-  /** Messages that it sends. */
+  /** The ids of the messages that the node sends. */
   readonly added: readonly number[];
-  /** The votes among those messages. */
+  /** The votes that the node casts with the messages that it sends. */
   readonly votes: readonly Vote[];
   /** Whether the node has just become the leader of its term. */
   readonly isElected: boolean;
-  /** Whether its log, its disk, its commit index or a match index has changed. */
+  /** Whether the node's log, its durable state, its commit index or a match index has changed. */
   readonly changesReplication: boolean;
   /** The coverage marks that the event reaches. */
   readonly marks: readonly Mark[];
@@ -63,7 +68,7 @@ export interface Step {
 /** The outcomes of an event that changes nothing. */
 const NO_STEPS: readonly Step[] = [];
 
-/** All states of single nodes. */
+/** Interns the states of single nodes, and caches the outcome of each event in each state. */
 export class NodeStates {
   readonly #states = new Interner<Local>();
   readonly #messages: Messages;
@@ -71,7 +76,7 @@ export class NodeStates {
   /** The number of inputs whose outcome was not cached. */
   coreSteps = 0;
 
-  /** @param termMax Messages that ask for a later term are not sent. */
+  /** @param termMax Returns the highest term of the search. Messages of a later term are dropped. */
   constructor(messages: Messages, termMax: () => Term) {
     this.#messages = messages;
     this.#termMax = termMax;
@@ -81,7 +86,7 @@ export class NodeStates {
     return this.#states.kept.length;
   }
 
-  /** The fingerprints, by number. */
+  /** The fingerprints of the node states: `LANES` words for each id, in the order of the ids. */
   get lanes(): Uint32Array {
     return this.#states.lanes;
   }
@@ -102,10 +107,11 @@ export class NodeStates {
   }
 
   /**
-   * Returns the outcomes of an event, with a disk that keeps up and with one that lags. There are
-   * none if it changes nothing or leads beyond the last term.
+   * Returns the outcomes of an event in the state `id`: one in which the disk finishes its writes
+   * at once, and, if it differs, one in which the disk lags. It omits outcomes that change nothing
+   * or exceed the highest term of the search.
    *
-   * @throws {RuleBroken} if a rule is broken
+   * @throws {RuleBroken} if the event violates an invariant
    */
   outcomes(id: number, event: Omit<Event, "keepsUp">): readonly Step[] {
     const local = this.at(id);
@@ -166,7 +172,10 @@ export class NodeStates {
     return { ...none, event: packEvent(event), to, changesReplication: true, marks };
   }
 
-  /** Returns the input of an event. */
+  /**
+   * Converts an event into the input that `ModelNode` takes. Throws for a crash, which is not an
+   * input.
+   */
   inputOf({ argument, kind }: Event): Input {
     switch (kind) {
       case "message":

@@ -1,12 +1,13 @@
-// A rule that was broken, with the event that broke it.
+// The error with which the search reports a violated invariant, together with the event that caused
+// it.
 
 import { InvariantViolation } from "@raftkv/core";
 
-/** Thrown when an event breaks a rule. */
+/** Thrown when an event of the search violates an invariant. */
 export class RuleBroken extends Error {
-  /** The name of the class. */
+  /** Always `"RuleBroken"`. */
   override readonly name = "RuleBroken";
-  /** The event, packed. */
+  /** The event that violated the invariant, packed into a number. */
   readonly event: number;
 
   /** Wraps a violation that the explorer or the core itself has found at an event. */

@@ -24,7 +24,9 @@ import type { Entry, RaftMessage, ReadState } from "@raftkv/core/raft";
 import type { Sent } from "./model_node.ts";
 import { isSameEntry, type View } from "./view.ts";
 
-/** Checks that a message promises only what its sender's disk holds. */
+/**
+ * Checks that the term, vote or entries that a message announces are durable on its sender's disk.
+ */
 export function checkSent(from: View, sent: Sent): void {
   const { disk: { hardState, entries }, message, to } = sent;
   const detail = () => ({ from: from.id, to, message, hardState, durable: entries.length });
@@ -52,13 +54,16 @@ export function voteIn(from: View, { message, to }: Sent): Sent["to"] | null {
   return message.type === "vote_response" && message.granted ? to : null;
 }
 
-/** Whether a message only proposes its term, as a pre-vote does. */
+/** Whether a message is a pre-vote request or a granted pre-vote, whose term is only a proposal. */
 function isQuestion(message: RaftMessage): boolean {
   return message.type === "pre_vote_request" ||
     (message.type === "pre_vote_response" && message.granted);
 }
 
-/** Checks one step of a running node. */
+/**
+ * Checks a node's state before and after one step: its term, vote and commit index must not go
+ * back, and a leader must not change existing entries of its log.
+ */
 export function checkStep(before: View, after: View): void {
   const detail = () => ({ before, after });
   invariant(after.term >= before.term, "I3 terms never go back", detail);

@@ -6,20 +6,19 @@ import type { ModelNode } from "./model_node.ts";
 
 /** The part of a node's state that the rules read. */
 export interface View {
-  /** The node. */
   readonly id: NodeId;
   readonly role: Role;
-  /** The term it is in. */
+  /** The node's current term, which may not be durable yet. */
   readonly term: Term;
-  /** The last entry it knows to be committed. */
+  /** The index of the last entry that the node knows to be committed. */
   readonly commitIndex: LogIndex;
-  /** Its log, durable or not. */
+  /** The node's log in memory, including entries that are not durable yet. */
   readonly log: readonly Entry[];
-  /** Log that a crash would leave. */
+  /** The entries on the node's disk, which would survive a crash. */
   readonly durable: readonly Entry[];
-  /** Term and vote that a crash would leave. */
+  /** The term and vote on the node's disk, which would survive a crash. */
   readonly hardState: HardState;
-  /** Last entry that a leader believes each peer to hold durably. */
+  /** If the node is leader, its match index for each peer; otherwise empty. */
   readonly matches: ReadonlyMap<NodeId, LogIndex>;
 }
 

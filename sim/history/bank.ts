@@ -17,7 +17,7 @@ import type { KvOperation } from "./kv_operation.ts";
 
 /** A range of keys whose values are integers that always have the same sum. */
 export interface ConservedTotal extends KeyRange {
-  /** The sum of the integers. */
+  /** The sum that the values of all keys in the range must always have. */
   readonly total: bigint;
 }
 

@@ -19,7 +19,6 @@ import type { WatchedMessage, WatchRecord } from "./watch.ts";
 
 /** An entry of the log, with the revisions of the store after that entry. */
 export interface LogPlace {
-  /** The entry. */
   readonly entry: JournalEntry;
   /** The store's revision after the entry. */
   readonly revision: number;
@@ -27,7 +26,10 @@ export interface LogPlace {
   readonly compactRevision: number;
 }
 
-/** An entry of the log, with the request that must have been sent before anyone sees the entry. */
+/**
+ * A log entry, with the request that must have been sent before any client can see the entry's
+ * effect.
+ */
 interface Bound extends LogPlace {
   /**
    * The request sent last, among those of this entry and all earlier ones; null if there is none.
@@ -35,7 +37,10 @@ interface Bound extends LogPlace {
   readonly request: KvOperation | null;
 }
 
-/** Finds effects that were seen before their request. `places` covers the whole log, in order. */
+/**
+ * Finds responses and watch messages that reveal a log entry before its request, or that of an
+ * earlier entry, was sent. `places` covers the whole log, in order.
+ */
 export function checkCausality(
   history: readonly KvOperation[],
   places: readonly LogPlace[],

@@ -8,7 +8,7 @@
 // - The final keys, settings, roles, tokens and authors equal those of the model store after it has
 //   replayed the log (I20, I43, I51).
 // - The operations on each key are linearizable (I23).
-// - Enough commands and reads were answered for the check to mean something.
+// - Enough commands and reads got a response for the check to mean something.
 //
 // A violation:
 // 1. A client's write is acknowledged, and no later command changes the key.
@@ -54,11 +54,13 @@ export interface HistoryAccount {
   readonly journal?: readonly JournalEntry[];
   /** The watches, each with the messages that it received. */
   readonly watches?: readonly WatchRecord[];
-  /** The successful acquisitions of locks. */
+  /** Each successful acquisition of a lock, with its fencing token. */
   readonly holdings?: readonly LockHolding[];
   /** The writes that succeeded with the fencing token of a lock. */
   readonly fencedWrites?: readonly FencedWrite[];
-  /** The ranges of keys whose sum must not change. */
+  /**
+   * The key ranges whose values must always add up to the same total, like the accounts of a bank.
+   */
   readonly totals?: readonly ConservedTotal[];
   /** The records of the store at the end of the run, sorted by key. */
   readonly finalRecords?: readonly KvRecord[];
@@ -70,21 +72,27 @@ export interface HistoryAccount {
   readonly systemClocks?: SystemClocks;
 }
 
-/** The least activity that a history must contain. The check refuses a history with less. */
+/**
+ * The least activity that a history must contain, so that it cannot pass because nothing happened.
+ * With less, the verdict of {@linkcode checkHistory} is `refused`.
+ */
 export interface HistoryMinimum {
-  /** The least number of commands that were answered. */
+  /** The least number of commands that must have received a response. */
   readonly commands: number;
-  /** The least number of reads that were answered. */
+  /** The least number of reads that must have received a response. */
   readonly reads: number;
 }
 
-/** Options of a check. */
+/**
+ * The options of {@linkcode checkHistory}: a limit on its search, and the least activity it
+ * requires.
+ */
 export interface HistoryLimits extends SearchLimits {
   /** The least activity that the history must contain. Default: one command and one read. */
   readonly minimum?: HistoryMinimum;
 }
 
-/** Result of a check. */
+/** The result of {@linkcode checkHistory}. */
 export interface HistoryReport {
   /**
    * The overall result:
@@ -94,7 +102,7 @@ export interface HistoryReport {
    * - `undecided`: no violation was found, but some check could not reach a result.
    */
   readonly verdict: "accepted" | "refused" | "undecided";
-  /** The violations. */
+  /** The violations that the checks found. */
   readonly findings: readonly Finding[];
   /** One message for each check that could not reach a result, with the reason. */
   readonly undecided: readonly string[];
@@ -102,11 +110,17 @@ export interface HistoryReport {
   readonly keysSearched: number;
   /** The leases that expired during the replay of the log. */
   readonly leasesExpired: readonly ReferenceExpiry[];
-  /** The number of deadlines that passed. Keys of one write with the same deadline count once. */
+  /**
+   * The number of key deadlines (absolute expiry dates of Deno KV keys) that passed during the
+   * replay of the log. Keys of one write with the same deadline count once.
+   */
   readonly deadlinesPassed: number;
 }
 
-/** Runs every check for which `account` contains the input. */
+/**
+ * Checks the recorded requests and responses of a run against the store's guarantees, such as
+ * linearizability. It runs every check for which `account` contains the input.
+ */
 export function checkHistory(
   account: HistoryAccount,
   limits: HistoryLimits = DEFAULT_LIMITS,
@@ -131,7 +145,7 @@ export function checkHistory(
   return { verdict, findings, undecided, keysSearched, ...log.ended };
 }
 
-/** Result of one part of a check. */
+/** The findings of some of the checks, and the reasons why any of them could not reach a result. */
 interface PartialReport {
   readonly findings: readonly Finding[];
   readonly undecided: readonly string[];
@@ -278,7 +292,9 @@ function describeState(state: KeyState): string {
 const SHOWN_OPERATIONS = 6;
 const SHOWN_CHARACTERS = 24;
 
-/** Compares the final settings, roles, tokens and authors with those of the model store. */
+/**
+ * Compares the store's final access settings, roles, tokens and key authors with the model store's.
+ */
 function checkFinalAuth(final: AuthReader, store: ModelStore): Finding[] {
   const { isEnabled, isAudited, roles, tokens } = store.auth;
   const { access, audit } = HISTORY_RULES;

@@ -23,7 +23,7 @@ import type { ModelStore } from "./model_store.ts";
 
 /** The system clocks of the nodes, which only a simulator knows. */
 export interface SystemClocks {
-  /** The date at true time 0, in milliseconds since 1970. */
+  /** The true date at the start of the simulation, in milliseconds since 1970. */
   readonly epochMs: number;
   /**
    * Returns the latest date that the clocks of a majority had reached between the commits of two
@@ -32,7 +32,10 @@ export interface SystemClocks {
   majorityMs(fromIndex: number, toIndex: number): number;
 }
 
-/** Finds deadlines that passed too early or too late, and a date that stayed wrong. */
+/**
+ * Finds keys that expired before their deadline or long after it. It also reports if the store's
+ * date is still wrong long after the nodes' clocks became right again.
+ */
 export function checkDeadlines(
   journal: readonly JournalEntry[],
   store: ModelStore,

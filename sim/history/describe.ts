@@ -18,7 +18,7 @@ import {
 } from "@raftkv/core/kv";
 import { isRepeated, type KvAnswer, type KvOperation, type KvRequest } from "./kv_operation.ts";
 
-/** Describes an operation: its client, times, request and result. */
+/** Describes an operation in one line: its client, start and end times, request and result. */
 export function describeOperation(operation: KvOperation): string {
   const { id, client, invoked, ended, request } = operation;
   const end = ended === null ? "…" : `${round(ended.timeMs)}`;
@@ -26,7 +26,7 @@ export function describeOperation(operation: KvOperation): string {
   return `#${id} ${client} ${time} ${describeRequest(request)} -> ${describeOutcome(operation)}`;
 }
 
-/** Describes a request. */
+/** Describes a command or a read in one line of text for a person. */
 export function describeRequest(request: KvRequest): string {
   if (request.kind !== "read") return `${describeCommand(request)}${describeName(request)}`;
   const { revision, isLinearizable, limit } = request;
@@ -48,7 +48,7 @@ export function describeOutcome({ outcome }: KvOperation): string {
   }
 }
 
-/** Describes the answer to a command. */
+/** Describes the result of a command in one line of text for a person. */
 export function describeResult(result: CommandResult): string {
   return `${describeFirst(result)}${isRepeated(result) ? " (replayed)" : ""}`;
 }

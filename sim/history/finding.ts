@@ -3,7 +3,7 @@
 
 /** One violation of a rule by a history. */
 export interface Finding {
-  /** The number and name of the rule. */
+  /** The number and name of the violated rule, such as `I22 exactly once`. */
   readonly rule: string;
   /** The explanation for a person, in one or more lines. */
   readonly evidence: string;

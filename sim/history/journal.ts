@@ -19,13 +19,16 @@ export const NOBODY: number = -1;
 
 /** The store's audit record of one entry. */
 export interface AuditRecord {
-  /** The sender of the command, and its time. */
+  /** The token name, client address, request id and time of the command. */
   readonly author: Author;
   /** The keys that the entry changed. */
   readonly changed: ChangedKeys;
 }
 
-/** One command of the log. */
+/**
+ * One command in the cluster's Raft log, with its result and the client operation that requested
+ * it.
+ */
 export interface JournalEntry {
   /** The index in the log. It grows from entry to entry. */
   readonly index: number;
@@ -37,7 +40,7 @@ export interface JournalEntry {
   readonly caller?: Caller;
   /** The audit's record of the entry. It is null if the audit made none, and absent if unknown. */
   readonly audit?: AuditRecord | null;
-  /** The command. */
+  /** The command that the entry carries. */
   readonly command: Command;
   /** The result that the store returned. */
   readonly result: CommandResult;
@@ -72,8 +75,9 @@ export function journalOf(history: readonly KvOperation[]): JournalEntry[] {
 }
 
 /**
- * Inserts a command whose response was a replay of an earlier result. The index in such a response
- * may be that of the retry, so the revision decides where the command took effect.
+ * Inserts into `entries` a command whose response was a cached result of an earlier attempt. The
+ * index in such a response may be that of the retry, so the revision decides where the command took
+ * effect.
  */
 function insertWhereItActed(entries: JournalEntry[], entry: JournalEntry): void {
   const revision = revisionOf(entry);

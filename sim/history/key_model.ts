@@ -45,7 +45,6 @@ export type KeyStep =
   | {
     /** A write or a read of the key. */
     readonly kind: "step";
-    /** The write or the read. */
     readonly step: KeyChange;
     /** The step's result; null if the response does not contain it. */
     readonly result: OperationResult | null;
@@ -64,7 +63,7 @@ export type KeyChange = Extract<Step, { kind: "put" | "delete" | "get" | "increm
 
 /** Tells which branch of a transaction the store took. */
 export interface KeyResponse {
-  /** Whether the conditions held. */
+  /** Whether all comparisons of the transaction were true. */
   readonly succeeded: boolean;
 }
 

@@ -13,7 +13,7 @@ export type KvRequest = Command | ReadRequest;
 
 /** A read of one key or of a range. */
 export interface ReadRequest extends KeyRange {
-  /** Distinguishes it from commands. */
+  /** Always `read`, which distinguishes this request from a command. */
   readonly kind: "read";
   /** The revision to read at; null for the current revision of the node that serves the read. */
   readonly revision: number | null;
@@ -28,7 +28,7 @@ export type KvAnswer = AppliedAnswer | ReadAnswer;
 
 /** The response to a command that the store has applied. The result may be a refusal. */
 export interface AppliedAnswer {
-  /** Distinguishes it from reads. */
+  /** Always `applied`, which distinguishes this response from that to a read. */
   readonly kind: "applied";
   /** The command's index in the log, or any other number that grows with that index. */
   readonly index: number;
@@ -38,17 +38,20 @@ export interface AppliedAnswer {
 
 /** The response to a read. */
 export interface ReadAnswer {
-  /** Distinguishes it from commands. */
+  /** Always `read`, which distinguishes this response from that to a command. */
   readonly kind: "read";
   /** The store's revision when it served the read, even if the read asked for another revision. */
   readonly revision: number;
   /** The records that were found, sorted by key. */
   readonly records: readonly KvRecord[];
-  /** The leader's proof of its leadership; absent if the read needed none, or if it is unknown. */
+  /**
+   * How the leader confirmed that it still leads, such as by its lease. It is absent if the read
+   * needed no confirmation, or if the method is unknown.
+   */
   readonly proof?: ReadProof;
 }
 
-/** One request to the store. */
+/** One request of a client to the key-value store, with its start, end and outcome. */
 export type KvOperation = Operation<KvRequest, KvAnswer>;
 
 /** The command that an operation carries, or null if it is a read. */
@@ -56,13 +59,13 @@ export function commandOf({ request }: KvOperation): Command | null {
   return request.kind === "read" ? null : request;
 }
 
-/** The answer to an operation's command, if it has one. */
+/** Returns the response to an operation's command; null for a read, or if there was no response. */
 export function appliedOf({ outcome }: KvOperation): AppliedAnswer | null {
   if (outcome.kind !== "answered" || outcome.answer.kind !== "applied") return null;
   return outcome.answer;
 }
 
-/** Returns the revision in an answer; null if it has none. */
+/** Returns the store's revision in a response; null if the store refused the command. */
 export function revisionOf(answer: KvAnswer): number | null {
   if (answer.kind === "read") return answer.revision;
   return answer.result.kind === "refused" ? null : answer.result.revision;

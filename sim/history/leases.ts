@@ -25,7 +25,7 @@ import type { ReferenceLease } from "./model_draft.ts";
 import type { ReferenceExpiry } from "./model_results.ts";
 import type { ModelStore } from "./model_store.ts";
 
-/** The simulator's knowledge of the true time of a run. */
+/** The true times of a run's events, as opposed to the nodes' clocks. Only a simulator knows them. */
 export interface TrueTime {
   /** Returns the true time at which the leader accepted an entry, in milliseconds. */
   readonly trueMsOf: (entry: JournalEntry) => number;
@@ -40,7 +40,9 @@ export interface TrueTime {
   readonly endMs: number;
 }
 
-/** Longest time that an expired lease may live on while a quorum runs, in milliseconds. */
+/**
+ * The longest time that a lease may outlive its time to live while a quorum runs, in milliseconds.
+ */
 export const LEASE_LATE_MS_MAX: number = 5_000;
 
 /** Finds leases that were renewed after their revocation. It uses only the results in the log. */

@@ -22,7 +22,7 @@
 
 import { answerOf, endOrderOf, type Operation } from "./operation.ts";
 
-/** A sequential object: what each request does to each state. */
+/** A sequential specification against which {@linkcode linearize} checks a history. */
 export interface Model<State, Request, Answer> {
   /** The state before the first operation. */
   readonly initial: State;
@@ -38,7 +38,7 @@ export interface Model<State, Request, Answer> {
   fingerprint(state: State): string;
 }
 
-/** Result of a search. */
+/** The result of {@linkcode linearize}: linearizable, not linearizable, or undecided. */
 export type CheckResult<State, Request, Answer> =
   | {
     /** The history is linearizable. */
@@ -49,21 +49,23 @@ export type CheckResult<State, Request, Answer> =
   | {
     /** The history is not linearizable. */
     readonly kind: "refused";
-    /** Longest order that was found, and the reason why it ends. */
+    /** The longest valid order that the search found, and the operations that cannot extend it. */
     readonly counterexample: Counterexample<State, Request, Answer>;
   }
   | {
     /** The search has reached its limit. The history may or may not be linearizable. */
     readonly kind: "gave_up";
-    /** The number of situations that the search had cached when it gave up. */
+    /**
+     * The number of search states that the search had cached when it gave up; see `situationsMax`.
+     */
     readonly situations: number;
   };
 
 /** The longest valid order that the search found, and the operations that cannot extend it. */
 export interface Counterexample<State, Request, Answer> {
-  /** The operations of that order. */
+  /** The operations in the longest valid order that the search found. */
   readonly order: readonly Operation<Request, Answer>[];
-  /** The object's state after those operations. */
+  /** The model's state after the operations in `order`. */
   readonly state: State;
   /** The operations that real time allows to come next. None of them leads to a longer order. */
   readonly candidates: readonly Operation<Request, Answer>[];
@@ -71,25 +73,33 @@ export interface Counterexample<State, Request, Answer> {
   readonly due: Operation<Request, Answer>;
 }
 
-/** Bounds of a search. */
+/** Limits the time and memory of the search for a linearization. */
 export interface SearchLimits {
-  /** The largest number of situations to cache. Each takes about 100 bytes. */
+  /**
+   * The largest number of situations to cache before the search gives up. A situation is a set of
+   * operations that are already ordered, with the model's state after them. Each takes about 100
+   * bytes.
+   */
   readonly situationsMax: number;
 }
 
 /**
- * The default limits. They suffice unless all operations overlap, and take a few dozen MiB at most.
+ * The default limits of the search for a linearization. They suffice unless all operations overlap,
+ * and take a few dozen MiB at most.
  */
 export const DEFAULT_LIMITS: SearchLimits = { situationsMax: 300_000 };
 
-/** Returns the probable position of an operation in the order. */
+/**
+ * Guesses the position of an operation in the linearization. The search tries lower positions
+ * first.
+ */
 export type PlaceOf = (operation: Operation<unknown, unknown>) => number;
 
-/** Options of a search. */
+/** The options of {@linkcode linearize}. */
 export interface SearchOptions extends SearchLimits {
   /**
-   * A hint for choosing among answered operations: the search tries the lowest number first. The
-   * hint affects only how long the search takes. Default: the order of the calls.
+   * A hint for choosing among operations that got a response: the search tries the lowest number
+   * first. The hint affects only how long the search takes. Default: the order of the calls.
    */
   readonly likelyPlaceOf?: PlaceOf;
 }
@@ -110,12 +120,16 @@ function callOrderOf({ invoked }: Operation<unknown, unknown>): number {
   return invoked.order;
 }
 
-/** One level of the depth-first search: the operation just lifted, and the choices that follow. */
+/**
+ * One level of the depth-first search: the operation just added to the order, and the next choices.
+ */
 interface Frame<State> {
   readonly state: State;
-  /** The position in `#operations` of the operation just lifted; -1 in the first frame. */
+  /**
+   * The position in `#operations` of the operation just added to the order; -1 in the first frame.
+   */
   readonly operation: number;
-  /** The highest position among the operations lifted so far. */
+  /** The highest position in `#operations` among the operations in the order so far. */
   readonly highest: number;
   readonly choices: readonly { readonly operation: number; readonly state: State }[];
   next: number;
@@ -127,7 +141,7 @@ class Search<State, Request, Answer> {
   readonly #calls: CallList;
   readonly #seen = new Set<string>();
   readonly #frames: Frame<State>[] = [];
-  /** The number of answered operations that are not lifted yet. */
+  /** The number of operations that got a response and are not in the order yet. */
   #left: number;
   #fewestLeft = Infinity;
   #counterexample: Counterexample<State, Request, Answer> | null = null;
@@ -164,7 +178,10 @@ class Search<State, Request, Answer> {
     return { kind: "linearizable", order: this.#order() };
   }
 
-  /** Takes a choice unless it leads to a situation that was seen before. */
+  /**
+   * Adds an operation to the order, unless the search has already seen the resulting set of
+   * operations with the same state. Returns whether it added the operation.
+   */
   #maybeTake(
     frame: Frame<State>,
     { operation, state }: { readonly operation: number; readonly state: State },
@@ -293,8 +310,9 @@ class CallList {
   }
 
   /**
-   * Returns a string that identifies the set of lifted operations. It consists of `highest`, the
-   * last lifted operation, and the earlier operations that are not lifted.
+   * Returns a string that identifies the set of operations that `lift` has removed from the list.
+   * It consists of `highest`, the highest removed operation, and the lower ones that are still in
+   * the list.
    */
   holesBefore(highest: number): string {
     let holes = `${highest}`;

@@ -27,9 +27,9 @@ export interface LockHolding {
   readonly token: number;
   /** The id of the operation that acquired the lock. */
   readonly operation: number;
-  /** The start of that operation. */
+  /** When the client sent the request that acquired the lock. */
   readonly invoked: Moment;
-  /** The end of that operation, when the client learned that it holds the lock. */
+  /** When the client learned that it holds the lock. */
   readonly ended: Moment;
 }
 

@@ -102,7 +102,8 @@ export class Grants {
   readonly #leases = new Map<number, boolean>();
 
   /**
-   * Combines the roles. Use an instance for one command only, since it caches decisions on leases.
+   * Combines the roles. Use an instance for one command only, because it caches whether the roles
+   * may use each lease.
    */
   constructor(roles: readonly AuthRole[], keysOf: LeaseKeys) {
     this.#read = roles.flatMap(({ read }) => read);

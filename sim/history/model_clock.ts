@@ -8,23 +8,32 @@
 //   entry, unless that is too far from the quorum's date. The quorum's date comes from the last
 //   `set_time` command, and advances with log time.
 
-/** A leader's timestamp counts as the date if it is at most this far from the quorum's date. */
+/**
+ * A leader's timestamp is used as the store's date if it differs by at most this much from the date
+ * that a quorum's clocks gave (see `set`).
+ */
 const TRUST_MS = 3_000;
 
-/** Log time and the date, as of the last entry. */
+/** The model store's two times as of the last entry: log time for leases, and the date for tokens. */
 export class ModelClock {
-  /** The log time, in milliseconds. It starts at the timestamp of the first entry. */
+  /**
+   * The time by which leases expire, in milliseconds. It starts at the timestamp of the first
+   * entry, and advances with the timestamps of later entries.
+   */
   nowMs = 0;
   #last = { term: 0, timeMs: 0 };
   /** The date according to the clocks of a quorum; null until the first call of `set`. */
   #quorumMs: number | null = null;
 
-  /** Whether the log has contained a date from a quorum. */
+  /** Whether a `set_time` command has supplied the date according to the clocks of a quorum. */
   get isSet(): boolean {
     return this.#quorumMs !== null;
   }
 
-  /** The date, in milliseconds since 1970. */
+  /**
+   * The store's date, in milliseconds since 1970: the last entry's timestamp, unless that is more
+   * than `TRUST_MS` away from the quorum's date, which then takes its place.
+   */
   get dateMs(): number {
     const { timeMs } = this.#last;
     const quorumMs = this.#quorumMs ?? timeMs;

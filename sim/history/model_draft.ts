@@ -37,7 +37,10 @@ export interface ReferenceLease {
   readonly id: number;
   /** Time to live from its grant or last renewal, in milliseconds. */
   readonly ttlMs: number;
-  /** The log time at which the lease expires. For a deadline, it is a date instead. */
+  /**
+   * When the lease expires, by `ModelClock.nowMs`. If the lease represents a key's deadline, it is
+   * a date in milliseconds since 1970 instead.
+   */
   readonly expiresMs: number;
   /** The log index of the lease's grant or last renewal. */
   readonly sinceIndex: number;
@@ -66,7 +69,7 @@ export interface ModelSnapshot {
   readonly revision: number;
   /** The log index of the transaction. */
   readonly index: number;
-  /** The log time, in milliseconds. */
+  /** The time by which leases expire (`ModelClock.nowMs`), in milliseconds. */
   readonly nowMs: number;
   /** The highest lease id that the store has assigned. Ids that clients chose do not count. */
   readonly leaseLast: number;

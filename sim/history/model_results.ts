@@ -6,7 +6,6 @@ import type { CommandResult, Key, KvRecord, RefusalReason } from "@raftkv/core/k
 
 /** The change of one key in one revision. */
 export interface ReferenceChange {
-  /** The key. */
   readonly key: Key;
   /** The new record; null if the key was deleted. */
   readonly record: KvRecord | null;
@@ -15,7 +14,8 @@ export interface ReferenceChange {
 }
 
 /**
- * A lease that expired by log time, which `model_clock.ts` derives from the entries' timestamps.
+ * A lease that expired when the log was replayed on the model store. The timestamps of the log
+ * entries decide when a lease expires.
  */
 export interface ReferenceExpiry {
   /** The id of the lease. */

@@ -82,11 +82,13 @@ export class ModelStore {
   readonly expiries: ReferenceExpiry[] = [];
   /** Settings, roles and tokens. */
   readonly auth: ModelAuth = new ModelAuth();
-  /** The author of the last write of each key that was written while the audit was on. */
+  /**
+   * For each key, the caller that wrote it last. It covers only writes made while the audit was on.
+   */
   readonly authors: Map<Key, Author> = new Map();
-  /** The audit's record of the last entry; null if it made none. */
+  /** The audit record of the last applied entry; null if the audit was off. */
   audit: AuditRecord | null = null;
-  /** The log time and the date. */
+  /** The store's clock, which is derived from the timestamps of the log entries. */
   readonly clock: ModelClock = new ModelClock();
   /**
    * The deadlines that have passed, each with the index of the entry at which it passed. Keys that
@@ -107,14 +109,14 @@ export class ModelStore {
     return this.#version >= STATE_VERSIONS.deadlines;
   }
 
-  /** The log time, in milliseconds. */
+  /** The time by which leases expire, in milliseconds. It is derived from the entries' timestamps. */
   get nowMs(): number {
     return this.clock.nowMs;
   }
 
   /**
-   * The date against which the expiry of tokens is tested. From the state version with deadlines
-   * on, no token expires until the log has contained a date from a quorum.
+   * The date against which the expiry of tokens is tested. From `STATE_VERSIONS.deadlines` on, it
+   * is 0, so that no token expires, until a `set_time` command has supplied the date.
    */
   get #tokenDateMs(): number {
     return this.#hasDeadlines && !this.clock.isSet ? 0 : this.clock.dateMs;

@@ -4,7 +4,7 @@
 // `recorder.ts` creates operations, and the checks in this folder read them. The types are generic,
 // and `kv_operation.ts` specializes them for the key-value store.
 
-/** A moment in a history. */
+/** A point in a history, such as the start or the end of a request. */
 export interface Moment {
   /** The position among all moments of the history. A smaller number means an earlier moment. */
   readonly order: number;
@@ -17,7 +17,7 @@ export type Outcome<Answer> =
   | {
     /** The client received a response. The request took effect between its start and its end. */
     readonly kind: "answered";
-    /** The response. */
+    /** The response that the client received. */
     readonly answer: Answer;
   }
   /** The request certainly had no effect, and never will have one. */
@@ -31,17 +31,17 @@ export interface Operation<Request, Answer> {
   readonly id: number;
   /** The name of the client. */
   readonly client: string;
-  /** The request. */
+  /** The request that the client sent. */
   readonly request: Request;
   /** The moment at which the client sent the request. */
   readonly invoked: Moment;
   /** The moment at which the client learned the outcome or gave up; null if it is still waiting. */
   readonly ended: Moment | null;
-  /** The outcome. */
+  /** Whether the request got a response, certainly failed, or has an unknown outcome. */
   readonly outcome: Outcome<Answer>;
 }
 
-/** The answer, or null if there is none. */
+/** Returns the response to an operation, or null if it got none. */
 export function answerOf<Answer>({ outcome }: Operation<unknown, Answer>): Answer | null {
   return outcome.kind === "answered" ? outcome.answer : null;
 }
@@ -54,7 +54,7 @@ export function endOrderOf({ outcome, ended }: Operation<unknown, unknown>): num
   return outcome.kind === "answered" && ended !== null ? ended.order : Infinity;
 }
 
-/** Whether `first` was answered before `second` began. */
+/** Whether `first` got its response before `second` began. */
 export function precedes(
   first: Operation<unknown, unknown>,
   second: Operation<unknown, unknown>,

@@ -22,7 +22,10 @@ import type { KeyChange, KeyOperation, KeyRequest, KeyResponse, KeyStep } from "
 import { isOneKey, isWithin, type KvOperation, type ReadRequest } from "./kv_operation.ts";
 import type { Outcome } from "./operation.ts";
 
-/** Returns the operations on each key, except for the keys that the top of this file lists. */
+/**
+ * Splits a history into the operations on each key. It omits keys that `KEY_MODEL` cannot explain:
+ * those with leases, and those that atomic writes of Deno KV or etcd transactions change.
+ */
 export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key, KeyOperation[]> {
   const named = new Set<Key>();
   const exempt = new Set<Key>();

@@ -25,7 +25,6 @@ import type { Moment } from "./operation.ts";
 export interface ObservedRevision {
   /** The moment at which the client saw the revision. */
   readonly at: Moment;
-  /** The revision. */
   readonly revision: number;
 }
 
@@ -36,7 +35,10 @@ interface Floor {
   readonly by: KvOperation | null;
 }
 
-/** Finds operations that are ordered before something that had ended when they began. */
+/**
+ * Finds operations whose log index or revision contradicts real time: it is too low, given what any
+ * client had already seen when the operation began.
+ */
 export function checkRealTime(
   history: readonly KvOperation[],
   observations: readonly ObservedRevision[] = [],

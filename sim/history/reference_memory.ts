@@ -53,7 +53,7 @@ export class ReferenceMemory {
     this.#quotaBytes = Math.min(this.#quotaBytes, bytes);
   }
 
-  /** Begins a session. */
+  /** Opens the client session `id`. */
   open(id: number, nowMs: number): void {
     this.#sessionBytes += OVERHEAD_BYTES.session;
     this.#sessions.set(id, { lastUsedMs: nowMs, highest: 0, answers: new Map() });

@@ -22,7 +22,7 @@ import type { JournalEntry } from "./journal.ts";
 import { isRepeated, isSame, type KvOperation } from "./kv_operation.ts";
 import { ModelStore } from "./model_store.ts";
 
-/** Result of a replay. */
+/** The result of applying the cluster's log to the model store, and comparing each entry's result. */
 export interface Replay {
   /** The model store after the replay, which stops at the first difference. */
   readonly store: ModelStore;

@@ -35,7 +35,7 @@ ${lanes.map(([client, operations]) => laneOf(client, { operations, accused, plac
 
 /**
  * Selects the operations to draw. A short history is drawn in full. For a long one, it selects the
- * accused operations, those that overlap them, and a few earlier ones.
+ * operations that findings name (`accused`), those that overlap them, and a few earlier ones.
  */
 function aroundAccused(
   history: readonly KvOperation[],

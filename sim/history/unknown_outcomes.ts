@@ -39,7 +39,7 @@ export function resolveUnknownOutcomes(
 
 /**
  * Returns, for each log index, an `order` just before the earliest response to any later entry. It
- * is Infinity if no later entry was answered.
+ * is Infinity if no later entry got a response.
  */
 function endsBehind(
   history: readonly KvOperation[],

@@ -26,14 +26,15 @@ import type { ModelStore } from "./model_store.ts";
 export interface WatchRecord extends KeyRange {
   /** The name of the watch in findings. */
   readonly name: string;
-  /** The first revision asked for. */
+  /** The revision from which the client asked to watch. */
   readonly revision: number;
   /** The kinds of events that the client asked for. */
   readonly kinds: readonly KvEvent["kind"][];
   /** The messages that the client received, in order. */
   readonly messages: readonly WatchedMessage[];
   /**
-   * The revision up to which the watch must have delivered all events; null if it was broken off.
+   * The revision up to which the watch must have delivered all events; null if the watch ended
+   * early.
    */
   readonly endRevision: number | null;
 }
@@ -45,7 +46,7 @@ export type WatchedMessage =
     readonly at: Moment;
     /** The node that sent the message. */
     readonly node: string;
-    /** Revision of the message. */
+    /** The revision of the events, or the revision up to which a bookmark or a compaction reaches. */
     readonly revision: number;
   }
   & (
