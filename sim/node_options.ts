@@ -10,7 +10,10 @@ import type { Network } from "./cluster/network.ts";
 import type { NodeStorage, StorageEvents } from "./storage/node_storage.ts";
 import type { SimulationObservers } from "./observe/observer.ts";
 
-/** A node's report to its peers: the newest state version that it may use, and its quota. */
+/**
+ * What a node reports to its peers: the newest state version that it agrees to, and its memory
+ * quota.
+ */
 export type NodeReport = Omit<Reporting, "isUnderstoodBy">;
 
 /** The settings, the environment and the callbacks of a simulated node. */
@@ -19,11 +22,11 @@ export interface SimulatedNodeOptions<Result> {
   readonly id: NodeId;
   /** The configuration with which the cluster was created. */
   readonly configuration: Configuration;
-  /** Heartbeats and timeouts. */
+  /** The node's heartbeat interval and election timeouts. */
   readonly timing: RaftTiming;
   /** The limits of flow control, such as the number of unacknowledged messages. */
   readonly windows: FlowControlOptions;
-  /** The bytes of log that the node applies before a snapshot is due. */
+  /** How many bytes of log the node must apply, at least, before it takes the next snapshot. */
   readonly snapshotLogBytesMin: number;
   /** Creates an empty state machine. The node calls it at each start. */
   readonly createMachine: () => StateMachine<Result>;
@@ -42,7 +45,7 @@ export interface SimulatedNodeOptions<Result> {
    * node's durable state, up to date.
    */
   readonly createStorage: (ledger: SimulatedDisk, events: StorageEvents) => NodeStorage;
-  /** Size of a snapshot's chunks in bytes. */
+  /** The largest snapshot chunk that the node sends in one message, in bytes. */
   readonly snapshotChunkBytes: number;
   /** Called when the node replies to a client's request. */
   readonly onReply: (reply: Reply<Result>) => void;

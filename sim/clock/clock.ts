@@ -10,7 +10,7 @@
 import type { Instant } from "@raftkv/core/raft";
 import type { EventQueue } from "./event_queue.ts";
 
-/** Time of the wall clocks when a simulation begins, in milliseconds since 1970. */
+/** The date that the nodes' wall clocks show when a simulation begins, in milliseconds since 1970. */
 export const WALL_AT_START_MS: number = 1_700_000_000_000;
 
 /** The monotonic, system and wall clocks of one node, each of which can deviate from true time. */
@@ -20,7 +20,7 @@ export class NodeClock {
   #anchor = { trueMs: 0, ownMs: 0 };
   #wallAheadMs = 0;
   #wasPut = false;
-  /** Each offset that the system clock was given, with the true time at which the offset began. */
+  /** Each offset from true (virtual) time that the system clock was given, and when it was given. */
   readonly #settings = [{ sinceMs: 0, aheadMs: 0 }];
 
   /** Creates clocks that show the true time. */
@@ -28,13 +28,13 @@ export class NodeClock {
     this.#queue = queue;
   }
 
-  /** The monotonic clock in milliseconds. It is reset each time the node starts. */
+  /** The reading of the monotonic clock, in milliseconds. It is reset each time the node starts. */
   get monotonicMs(): number {
     const { trueMs, ownMs } = this.#anchor;
     return ownMs + (this.#queue.nowMs - trueMs) * this.#rate;
   }
 
-  /** The milliseconds that the monotonic clock counts in one true millisecond. */
+  /** The speed of the monotonic clock relative to the simulation's virtual time. 1 means no drift. */
   get rate(): number {
     return this.#rate;
   }
@@ -49,7 +49,7 @@ export class NodeClock {
     return this.#settings.at(-1)!.aheadMs;
   }
 
-  /** All clocks, as the node reads them. */
+  /** Returns the current readings of the node's monotonic, wall and system clocks. */
   now(): Instant {
     const dateMs = WALL_AT_START_MS + this.#queue.nowMs;
     return {
@@ -79,7 +79,7 @@ export class NodeClock {
     this.setSystem(this.#systemAheadMs + byMs);
   }
 
-  /** Sets the system clock ahead of true time, or behind it if negative. */
+  /** Sets the system clock to `aheadMs` ahead of true time, or behind it if `aheadMs` is negative. */
   setSystem(aheadMs: number): void {
     this.#settings.push({ sinceMs: this.#queue.nowMs, aheadMs });
   }
@@ -93,7 +93,10 @@ export class NodeClock {
     }, -Infinity);
   }
 
-  /** True milliseconds until the monotonic clock shows `ownMs`. */
+  /**
+   * Returns how many milliseconds of virtual time will pass until the monotonic clock shows
+   * `ownMs`.
+   */
   trueMsUntil(ownMs: number): number {
     return (ownMs - this.monotonicMs) / this.#rate;
   }

@@ -42,11 +42,14 @@ export class BaseCluster<Result> {
   readonly observer: InvariantChecker;
   /** All observers, beginning with the checker of the invariants. */
   readonly witnesses: SimulationObservers;
-  /** The record of the events so far. */
+  /**
+   * The trace of the run, which records every message between nodes and other events such as
+   * crashes.
+   */
   readonly trace: Trace = new Trace(this.queue);
-  /** The requests of clients. */
+  /** Tracks the requests that clients have sent to the nodes, and checks that each ends in time. */
   readonly requests: Requests<Result> = new Requests<Result>(this.queue, this.trace);
-  /** Longest time a sync takes, in milliseconds; may be changed at any time. */
+  /** The longest time that a disk sync takes, in milliseconds. A test may change it at any time. */
   syncMsMax: number;
   /** The nodes that have halted on a disk error or on inconsistent state, with their errors. */
   readonly halted: { readonly id: NodeId; readonly error: unknown }[] = [];
@@ -58,7 +61,7 @@ export class BaseCluster<Result> {
   readonly #all: SimulatedNode<Result>[] = [];
   readonly #started = new Set<NodeId>();
 
-  /** Builds the cluster. Its nodes are down. */
+  /** Creates a node for each member of `parts.configuration`. It starts none of them. */
   constructor(options: BaseClusterOptions<Result>, parts: ClusterParts) {
     const { statesMayDiffer = false, timing = DEFAULT_TIMING, windows = DEFAULT_FLOW_CONTROL } =
       options;
@@ -88,12 +91,12 @@ export class BaseCluster<Result> {
     return this.#all;
   }
 
-  /** Every reply so far, by request. */
+  /** Every reply that a node has sent to a client so far, by request id. */
   get replies(): ReadonlyMap<RequestId, Reply<Result>> {
     return this.requests.replies;
   }
 
-  /** Heartbeats and timeouts. */
+  /** The heartbeat interval and election timeouts that all nodes use. */
   get timing(): RaftTiming {
     return this.#options.timing ?? DEFAULT_TIMING;
   }
@@ -122,8 +125,9 @@ export class BaseCluster<Result> {
       createStorage: (ledger, events) => this.#createStorage(id, { ledger, events }),
       snapshotChunkBytes: this.#options.snapshotChunkBytes ?? LIMITS.snapshotChunkBytes,
       hasReports: (peer) => this.node(peer).report !== null,
-      // If the run gives its nodes no reports of their version, all understand proposal ids.
-      // Otherwise, a node whose report was taken away plays an older release, which does not.
+      // If `reportOf` gives the nodes no version reports, all of them understand proposal ids.
+      // Otherwise, a node whose `report` was set to null simulates an older release, which does not
+      // understand them.
       readsProposalIds: (peer) => report === null || this.node(peer).report !== null,
       onReply: (reply) => {
         this.witnesses.onReplied(node, reply);
@@ -273,7 +277,7 @@ export class BaseCluster<Result> {
       .sort((a, b) => b.term - a.term);
   }
 
-  /** Lets virtual time pass. */
+  /** Runs the simulation for `ms` milliseconds of virtual time. */
   runFor(ms: number): void {
     const endMs = this.queue.nowMs + ms;
     while (this.queue.nextMs <= endMs) this.queue.step();
@@ -281,9 +285,9 @@ export class BaseCluster<Result> {
   }
 
   /**
-   * Runs until a condition holds.
+   * Runs the simulation until `condition` holds. `what` describes the condition in the error.
    *
-   * @throws {InvariantViolation} if it does not within `limitMs` of virtual time
+   * @throws {InvariantViolation} if it does not hold within `limitMs` of virtual time
    */
   runUntil(what: string, condition: () => boolean, limitMs = 30_000): void {
     const endMs = this.queue.nowMs + limitMs;

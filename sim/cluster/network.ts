@@ -11,23 +11,32 @@ import type { Trace } from "../observe/trace.ts";
 
 /** Behaviour of a network. Rates are probabilities, times are milliseconds. */
 export interface NetworkOptions {
-  /** Shortest time a message takes. */
+  /** The shortest time that a message takes to arrive. */
   readonly delayMsMin: number;
-  /** Longest time a message takes, unless `tailRate` selects it or a fault delays its path. */
+  /**
+   * The longest time that a message takes to arrive, unless it gets an extra delay from `tailRate`
+   * or from a fault on its path.
+   */
   readonly delayMsMax: number;
-  /** Share of messages that take much longer. */
+  /** The probability that a message gets an extra delay, which models tail latency. */
   readonly tailRate: number;
-  /** The mean extra delay of those messages, which is distributed exponentially. */
+  /** The mean of the extra delay that `tailRate` adds. The delay is distributed exponentially. */
   readonly tailMsMean: number;
-  /** Share of messages that vanish. */
+  /** The probability that the network drops a message. */
   readonly dropRate: number;
-  /** Share of messages that arrive twice. */
+  /** The probability that a message arrives twice. */
   readonly duplicateRate: number;
-  /** Share of messages that arrive with a flipped bit, which the frame's checksum must detect. */
+  /**
+   * The probability that a message arrives with a flipped bit, which the frame's checksum must
+   * detect.
+   */
   readonly corruptRate: number;
-  /** Share of messages of which a copy arrives much later. */
+  /**
+   * The probability that the network replays a message: an extra copy arrives up to `replayMsMax`
+   * later.
+   */
   readonly replayRate: number;
-  /** Longest time after which such a copy arrives. */
+  /** The longest time after which the replayed copy of a message arrives (see `replayRate`). */
   readonly replayMsMax: number;
 }
 
@@ -46,9 +55,9 @@ export const CALM_NETWORK: NetworkOptions = {
 
 /** One direction of the link between two nodes. */
 export interface Path {
-  /** Sender. */
+  /** The node that sends on this path. */
   readonly from: NodeId;
-  /** Receiver. */
+  /** The node that receives on this path. */
   readonly to: NodeId;
 }
 
@@ -58,7 +67,7 @@ export interface Packet extends Path {
   readonly bytes: Uint8Array;
   /** The virtual time of its arrival, in milliseconds. */
   readonly dueMs: number;
-  /** Setting it to `lost` before the arrival drops the packet. */
+  /** Whether the packet has arrived. Set this to `lost` before the arrival to drop the packet. */
   state: "in_flight" | "arrived" | "lost";
 }
 
@@ -88,14 +97,14 @@ export class Network {
   readonly #trace: Trace;
   readonly #faults = new Map<NodeId, Map<NodeId, PathFaults>>();
 
-  /** Makes a network without cuts. */
+  /** Creates a network on which no path is cut or delayed. */
   constructor(
     queue: EventQueue,
     parts: {
       readonly random: Random;
       readonly options: NetworkOptions;
       readonly deliver: Deliver;
-      /** Called for a corrupt frame, which would close a real link. */
+      /** Called when a corrupt frame arrives. The real transport would close the connection. */
       readonly onMalformed: (path: Path) => void;
       readonly trace: Trace;
     },

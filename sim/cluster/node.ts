@@ -44,17 +44,17 @@ export class SimulatedNode<Result> implements ObservableNode {
   readonly clock: NodeClock;
   /** The storage that carries out the node's reads and writes. */
   readonly storage: NodeStorage;
-  /** The snapshots that wait to be saved. */
+  /** The queue of this node's snapshots that are being saved or wait to be saved. */
   readonly saves: SaveQueue;
   /**
-   * The milliseconds for which inputs wait for the CPU. Above 0, the node also applies only one
-   * entry in each cycle.
+   * Simulates a busy CPU: the milliseconds that an input waits before the node handles it. If this
+   * is above 0, the node also applies only one entry in each cycle of its event loop.
    */
   turnMs: number = 0;
   /** The version and quota that the node reports from its next start on; null for no reports. */
   report: NodeReport | null = null;
   readonly #options: SimulatedNodeOptions<Result>;
-  /** State since the last start; null while the node is down. */
+  /** The replica and state machine that the last start created; null while the node is down. */
   #running: {
     readonly replica: Replica<Result>;
     readonly machine: StateMachine<Result>;
@@ -90,7 +90,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#options.id;
   }
 
-  /** The id of its data directory. */
+  /** The id of the node's data directory. */
   get incarnation(): string {
     return this.storage.incarnation;
   }
@@ -110,7 +110,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#isStopping;
   }
 
-  /** Whether it is paused. */
+  /** Whether the node's process is paused; see {@linkcode SimulatedNode.pause}. */
   get isPaused(): boolean {
     return this.#process.isPaused;
   }
@@ -125,7 +125,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#running?.machine ?? null;
   }
 
-  /** The replica, for a caller that puts a server in front of it; null while the node is down. */
+  /** The node's replica, for a caller that serves an API from it; null while the node is down. */
   get replica(): Replica<Result> | null {
     return this.#running?.replica ?? null;
   }
@@ -160,12 +160,12 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.configuration ?? this.#lastConfiguration;
   }
 
-  /** Index of the configuration in force; null while the node is down. */
+  /** The log index of the node's current configuration; null while the node is down. */
   get configurationIndex(): number | null {
     return this.#running?.replica.configurationIndex ?? null;
   }
 
-  /** Whether the configuration in force is known to be committed; false while the node is down. */
+  /** Whether the node knows that its current configuration is committed; false while it is down. */
   get isConfigurationCommitted(): boolean {
     return this.#running?.replica.isConfigurationCommitted ?? false;
   }
@@ -176,14 +176,14 @@ export class SimulatedNode<Result> implements ObservableNode {
   }
 
   /**
-   * Captures the applied state for a snapshot. Returns null while the node is down or without
-   * state.
+   * Captures the applied state for a snapshot. Returns null while the node is down, or while its
+   * replica has no state to capture, as when a received snapshot is replacing it.
    */
   capture(): StateSnapshot | null {
     return this.#running?.replica.capture() ?? null;
   }
 
-  /** The number of client requests that the node has not answered yet. */
+  /** The number of client requests to which the node has not responded yet. */
   get pendingCount(): number {
     return this.#running?.replica.pendingCount ?? 0;
   }
@@ -234,7 +234,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.#options.witnesses.onCrashed(this.id);
   }
 
-  /** Pauses the node, but not its clock. */
+  /** Pauses the node's process, as SIGSTOP does. Its clocks keep running. */
   pause(): void {
     if (!this.isPaused) this.#still.sinceMs = this.clock.monotonicMs;
     this.#process.pause();

@@ -22,11 +22,14 @@ export interface BaseClusterOptions<Result> {
   readonly reportOf?: (place: number) => NodeReport | null;
   /** The delays and fault rates of the network. Default: {@linkcode CALM_NETWORK}. */
   readonly network?: NetworkOptions;
-  /** Heartbeats and timeouts. Default: `DEFAULT_TIMING` of the core. */
+  /** The heartbeat interval and election timeouts. Default: `DEFAULT_TIMING` of the core. */
   readonly timing?: RaftTiming;
   /** The limits of flow control. Default: `DEFAULT_FLOW_CONTROL` of the core. */
   readonly windows?: FlowControlOptions;
-  /** The bytes of log that a node applies before a snapshot is due. Default: 1 MiB. */
+  /**
+   * How many bytes of log a node must apply, at least, before it takes the next snapshot. Default:
+   * 1 MiB.
+   */
   readonly snapshotLogBytesMin?: number;
   /** The initial limit on the time of a disk sync, in milliseconds. Default: 1. */
   readonly syncMsMax?: number;
@@ -43,7 +46,7 @@ export interface BaseClusterOptions<Result> {
 export interface ClusterParts {
   /** The initial configuration. */
   readonly configuration: Configuration;
-  /** Makes the disk of a node. */
+  /** Creates the storage of the node `id`. */
   readonly createStorage: (id: NodeId, options: ModelStorageOptions) => NodeStorage;
   /** Whether a storage error means that its node can never start again. Default: no error does. */
   readonly isCorruption?: (error: unknown) => boolean;

@@ -7,12 +7,14 @@ export class SimulatedProcess {
   #life = 0;
   #waiting: (() => void)[] | null = null;
 
-  /** Counts starts and stops. Two equal readings mean that neither happened in between. */
+  /**
+   * A counter that grows at each start and stop of the process. Compare two readings to detect
+   * either.
+   */
   get life(): number {
     return this.#life;
   }
 
-  /** Whether it is paused. */
   get isPaused(): boolean {
     return this.#waiting !== null;
   }

@@ -38,15 +38,15 @@ export interface RequestOptions<Result> {
 
 /** A request that has not ended yet. */
 export interface OpenRequest {
-  /** The id of the request. */
+  /** The id that `Requests.begin` gave the request. The node's reply carries the same id. */
   readonly requestId: RequestId;
-  /** Kind of request. */
+  /** The kind of input that the node was given, such as `propose`, `read` or `change_membership`. */
   readonly kind: Input["kind"];
   /** The node to which the client sent the request. */
   readonly node: NodeId;
-  /** When it began, in milliseconds of virtual time. */
+  /** When the client sent the request, in milliseconds of virtual time. */
   readonly sinceMs: number;
-  /** Longest time that it may take, in milliseconds of the node's clock. */
+  /** The timeout of the request, in milliseconds of the node's clock. */
   readonly timeoutMs: number;
   /** The deadline of the request, on the node's monotonic clock. */
   readonly deadlineMs: number;
@@ -55,19 +55,22 @@ export interface OpenRequest {
 /** A request that has not ended. */
 interface Pending<Result> extends OpenRequest {
   readonly onEnd: RequestOptions<Result>["onEnd"];
-  /** The node's running time at its first cycle after the deadline; null until then. */
+  /**
+   * When the node first ran after the request's deadline, on its monotonic clock minus all pauses.
+   * Null until then.
+   */
   overdueSinceMs: number | null;
 }
 
 /**
- * The time by which a reply may be late. A node checks its deadlines twice in a heartbeat interval,
- * and a busy one also waits for its processor.
+ * How long after its deadline a request may still be open. A node checks deadlines only twice in a
+ * heartbeat interval, and a busy node must also wait for its CPU.
  */
 const LATE_MS_MAX = 1_000;
 
-/** All requests of a simulation. */
+/** Tracks the client requests of a simulation, and checks that each ends once and by its deadline. */
 export class Requests<Result> {
-  /** Every answer so far. */
+  /** Every reply that a node has sent so far, by request id. */
   readonly replies: Map<RequestId, Reply<Result>> = new Map();
   readonly #queue: EventQueue;
   readonly #trace: Trace;
@@ -95,7 +98,7 @@ export class Requests<Result> {
     return this.#open.values().some((open) => open.kind === kind);
   }
 
-  /** Records a request of a client; returns its number. */
+  /** Records that a client has sent a request to `node`. Returns the id of the new request. */
   begin(
     node: NodeId,
     { deadlineMs, kind, onEnd, timeoutMs }:

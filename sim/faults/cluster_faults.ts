@@ -77,7 +77,7 @@ export const CLUSTER_FAULTS: readonly FaultClass[] = [
     begin(phase) {
       phase.every(phase.between(2_000, 20_000), () => {
         change(phase);
-        // Some operators do not wait for an answer.
+        // Some operators request a second change without waiting for the response to the first.
         if (phase.random() < 0.2) change(phase);
       });
       phase.every(5_000, () => shutDownRemoved(phase));

@@ -49,7 +49,10 @@ function loseFaith(phase: FaultPhase, { leader, id }: { leader: NodeId; id: Node
   }
 }
 
-/** Deposes the leader as fast as possible, at random times. */
+/**
+ * The fault `coup`, which tests lease reads. At random times, it isolates the leader and tries to
+ * get another node elected before the old leader's lease ends.
+ */
 export const DEPOSE_LEADER: FaultClass = {
   name: "coup",
   what: "the leader is cut off while another asks for votes, and the others forget about it",

@@ -13,7 +13,7 @@ import { runTwice } from "./second_run.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 import { mayForget } from "./fault_budget.ts";
 
-/** A copy of a running node's directory. */
+/** A copy of a running node's data directory, to which a fault can later roll the node back. */
 interface DirectoryCopy {
   /** The term and vote in the copy. */
   readonly hardState: HardState;
@@ -65,7 +65,10 @@ function setBack(phase: FaultPhase, node: SimulatedNode<unknown>, copy: Director
   world.start(id);
 }
 
-/** Replaces the member once it halts. Stops watching if its log regains its former length. */
+/**
+ * Replaces a rolled-back member with a new node once it has halted for good. Stops watching if the
+ * member's log regains its former length.
+ */
 function replaceOnceRefused(phase: FaultPhase, node: SimulatedNode<unknown>): void {
   phase.after(500, () => {
     if (phase.world.lost.has(node.id)) join(phase, { votes: true, replaces: node.id });

@@ -1,8 +1,8 @@
 // The fault classes of storage: crashes between disk operations, I/O errors, failed syncs, full
 // disks and flipped bits. A run enables those that its plan names.
 //
-// Most of them need a run "on files", in which nodes use the production store on a simulated file
-// system, and do nothing in other runs. Only `bit_flip` works on the storage model too.
+// Most of them need `FileStorage`, the production store on a simulated file system, and do nothing
+// in other runs. Their descriptions say "on files". Only `bit_flip` works with `ModelStorage` too.
 
 import type { NodeId } from "@raftkv/core/raft";
 import { FileStorage } from "../storage/file_storage.ts";
@@ -23,7 +23,10 @@ function anyOnFiles(phase: FaultPhase): OnFiles | null {
   return { id: node.id, storage: node.storage };
 }
 
-/** Calls `happen` with a random running node on files, on average once in `meanMs`. */
+/**
+ * Calls `happen` with a random running node, on average once in `meanMs`. It skips the call if that
+ * node does not use `FileStorage`.
+ */
 function everyOnFiles(phase: FaultPhase, meanMs: number, happen: (found: OnFiles) => void): void {
   phase.every(meanMs, () => {
     const found = anyOnFiles(phase);
@@ -163,8 +166,8 @@ export const FAILED_SYNC: FaultClass = {
 };
 
 /**
- * Damages the disk of a node that is down. Returns a description of the damaged place, or null if
- * the disk holds nothing to damage.
+ * Corrupts the disk of a node that is down. Returns a description of the corrupt place, or null if
+ * the disk holds nothing to corrupt.
  */
 function damage({ random }: FaultPhase, { storage, disk }: SimulatedNode<unknown>): string | null {
   if (storage instanceof FileStorage) {
@@ -177,7 +180,10 @@ function damage({ random }: FaultPhase, { storage, disk }: SimulatedNode<unknown
   return `entry ${index}`;
 }
 
-/** Replaces a restarting node if it refuses its damaged directory. Stops watching once it is up. */
+/**
+ * Replaces a restarting node with a new one if its data directory is too corrupt for it to start.
+ * Stops watching once the node is up.
+ */
 function replaceOnceLost(phase: FaultPhase, id: NodeId): void {
   phase.after(500, () => {
     if (phase.world.lost.has(id)) join(phase, { votes: true, replaces: id });

@@ -10,15 +10,21 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { Marks } from "../observe/marks.ts";
 
-/** The cluster under test. Its state machine may be of any type, since faults never inspect it. */
+/**
+ * The simulated cluster on which faults act. Its state machine may be of any type, since faults
+ * never inspect it.
+ */
 // deno-lint-ignore no-explicit-any -- Cluster is invariant in Result, so unknown would not fit
 export type World = Cluster<any>;
 
 /** One kind of fault. A run either enables or disables the whole class. */
 export interface FaultClass {
-  /** Its name, as `--without` takes it. */
+  /**
+   * The name of the fault class, as it appears in a run's plan and in the simulator's `--without`
+   * flag.
+   */
   readonly name: string;
-  /** Description for `--help`, in a few words. */
+  /** A description of the fault in a few words, for the simulator's `--help`. */
   readonly what: string;
   /** Schedules faults of this class until the phase is over, at a rate that it draws at random. */
   begin(phase: FaultPhase): void;
@@ -28,25 +34,34 @@ export interface FaultClass {
 export interface FaultState {
   /** Whether the fault phase is over, so that no new fault may begin. */
   isOver: boolean;
-  /** Voters whose removal was requested and not answered yet. */
+  /** The members whose removal or replacement was requested, while that request has not ended. */
   readonly leaving: Set<NodeId>;
-  /** Nodes whose disk a fault has made fail or has damaged. They may halt with a disk error. */
+  /**
+   * The nodes whose disk a fault has corrupted, or has set up to fail with an I/O error. They may
+   * halt with a disk error without failing the run.
+   */
   readonly harmed: Set<NodeId>;
-  /** Nodes whose disk was damaged or rolled back. The fault budget counts their disks as lost. */
+  /**
+   * The nodes whose disk was corrupted or rolled back. Faults count these disks as lost when they
+   * check that a majority of intact disks remains.
+   */
   readonly doubtful: Set<NodeId>;
   /** Nodes whose disk was rolled back to an older copy. They may halt with `LogSetBackError`. */
   readonly setBack: Set<NodeId>;
 }
 
-/** The means by which one fault class acts on the cluster during the fault phase of a run. */
+/**
+ * What one fault class uses to act on the cluster while a run injects faults: the cluster itself, a
+ * random generator, and timers that stop firing once the fault phase is over.
+ */
 export class FaultPhase {
-  /** Cluster in which the faults happen. */
+  /** The simulated cluster on which the faults act. */
   readonly world: World;
   /** The random generator of this class of faults. Nothing else draws from it. */
   readonly random: Random;
   /** Counts the coverage marks, the noteworthy situations that the run has reached. */
   readonly marks: Marks;
-  /** State that all faults share. */
+  /** The state that all fault classes of the run share, such as whether the fault phase is over. */
   readonly state: FaultState;
 
   /** Creates the phase of one class of faults. All classes of a run share `state`. */
@@ -62,7 +77,7 @@ export class FaultPhase {
     this.state = options.state;
   }
 
-  /** Returns a number between two bounds. Each order of magnitude is equally likely. */
+  /** Returns a random number between two bounds. Each order of magnitude is equally likely. */
   between(least: number, most: number): number {
     return logUniform(this.random, { least, most });
   }

@@ -1,4 +1,4 @@
-// Limits the faults that destroy data. A fault asks these functions before it destroys, damages or
+// Limits the faults that destroy data. A fault asks these functions before it destroys, corrupts or
 // rolls back a disk, or removes a voter. They ensure that a majority of every configuration that a
 // node may be using keeps its disks intact. Raft cannot survive a greater loss, so a run would then
 // fail without a bug.
@@ -19,9 +19,9 @@ export function mayLoseDisk({ world, state }: FaultPhase, id: NodeId): boolean {
 }
 
 /**
- * Whether a member may restart without the end of its log. The other nodes that hold its whole log
- * must form a majority. Otherwise a node that lacks an acknowledged entry could become leader, and
- * no node could detect that.
+ * Whether a fault may roll back the disk of member `id`, which loses the end of its log. The other
+ * nodes that hold its whole log must form a majority. Otherwise a node that lacks an acknowledged
+ * entry could become leader, and no node could detect that.
  */
 export function mayForget(phase: FaultPhase, id: NodeId): boolean {
   const { world, state } = phase;

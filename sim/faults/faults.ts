@@ -14,8 +14,8 @@ import { UPGRADE } from "./upgrade.ts";
 import { WRONG_CLOCK } from "./wrong_clock.ts";
 
 /**
- * The classes that a plan draws after the others, each with a probability of its own. These draws
- * do not affect a seed's cluster, timing or other faults.
+ * The fault classes that `planOf` chooses separately from the others, each with a fixed
+ * probability. These choices do not affect a seed's cluster, timing or other faults.
  */
 export const DRAWN_APART: ReadonlySet<FaultClass> = new Set([
   FAILED_SYNC,

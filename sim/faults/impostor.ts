@@ -32,9 +32,9 @@ import {
 /** The node that an impostor tries to deceive. */
 export interface TargetNode {
   readonly id: NodeId;
-  /** The id of its data directory. */
+  /** The id of the node's data directory. */
   readonly incarnation: string;
-  /** Peers to which it has links. */
+  /** The peers with which the node keeps connections. */
   readonly peers: readonly Member[];
   /** Gives the node an encoded message. */
   deliver(from: NodeId, bytes: Uint8Array): void;
@@ -42,23 +42,22 @@ export interface TargetNode {
   step(input: { kind: "peer_up"; peer: NodeId; incarnation?: string }): void;
 }
 
-/** Identity that an impostor claims. */
+/** The identity that an impostor claims in the handshake between peers. */
 export interface ClaimedIdentity {
-  /** Cluster that it claims to belong to. */
+  /** The id of the cluster to which the impostor claims to belong. */
   readonly clusterId: string;
-  /** The node id that it claims. */
+  /** The node id that the impostor claims. */
   readonly id: NodeId;
-  /** The id of the data directory that it claims. */
+  /** The id of the data directory that the impostor claims to have. */
   readonly incarnation: string;
-  /** Whether it knows the cluster's secret. */
+  /** Whether the impostor knows the cluster's secret, and can therefore authenticate. */
   readonly knowsSecret: boolean;
 }
 
 /** One attempt of an impostor to pass the handshake. */
 export interface ImpostorAttempt {
-  /** Node to which it connects. */
+  /** The node that the impostor tries to deceive. */
   readonly target: TargetNode;
-  /** The identity that it claims. */
   readonly identity: ClaimedIdentity;
   /** The message that the impostor sends after the handshake, even if the node has refused it. */
   readonly message: Uint8Array;
@@ -70,10 +69,13 @@ export interface ImpostorAttempt {
   readonly onAccepted: (work: () => void) => void;
 }
 
-/** The cluster that simulated nodes belong to. */
+/** The cluster id of all simulated nodes. */
 export const CLUSTER_ID = "sim";
 
-/** Sends proofs that do not match the cluster's secret, and accepts any proof from the node. */
+/**
+ * The authenticator of an impostor that lacks the cluster's secret. It sends wrong proofs, and
+ * accepts any proof from the node.
+ */
 const WRONG_PROOFS: PeerAuthenticator = {
   prove: () => Promise.resolve(new Uint8Array(32).fill(1)),
   verify: () => Promise.resolve(true),

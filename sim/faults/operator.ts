@@ -20,12 +20,13 @@ export interface InForce {
   readonly leader: NodeId;
   /** The leader's configuration. */
   readonly members: Configuration;
-  /** The log index of that configuration. */
+  /** The log index of the leader's configuration. */
   readonly index: number;
 }
 
 /**
- * The cluster size at which the `membership` fault stops adding. More would only slow a run down.
+ * The number of members at which the `membership` fault stops adding nodes. More would only slow a
+ * run down.
  */
 export const MEMBERS_MAX = 7;
 

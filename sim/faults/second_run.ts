@@ -18,18 +18,20 @@ import type { FaultPhase } from "./fault.ts";
 import { CLUSTER_ID } from "./impostor.ts";
 import { dialMesh, later, type Link } from "./virtual_socket.ts";
 
-/** A node, as its peers know it. */
+/** The ids by which peers recognize a node. */
 interface NodeIdentity {
-  /** Its id. */
   readonly id: NodeId;
-  /** The id of its data directory. */
+  /** The id of the node's data directory. */
   readonly incarnation: string;
 }
 
-/** The time within which the copy must exit. It allows for a few attempts to connect. */
+/**
+ * The time within which the second process of a member must exit. It allows for a few attempts to
+ * connect.
+ */
 const LIMIT_MS = 10_000;
 
-/** Longest time that a frame takes. */
+/** The longest delay of a frame on the simulated connections. */
 const FRAME_MS_MAX = 50;
 
 /**

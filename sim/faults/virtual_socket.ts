@@ -93,8 +93,8 @@ class LinkEnd implements PeerSocket {
 }
 
 /**
- * Runs `work` in `delayMs`, and asks the run to yield to the event loop afterwards. Returns a
- * function that cancels the work.
+ * Runs `work` in `delayMs` of virtual time, and sets `queue.owesTurn` so that promise callbacks run
+ * before the next event. Returns a function that cancels the work.
  */
 export function later(queue: EventQueue, delayMs: number, work: () => void): () => void {
   let isWanted = true;

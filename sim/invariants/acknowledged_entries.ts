@@ -1,6 +1,6 @@
-// I15: A follower stands by what it has acknowledged to the leader of its term. It accepts an
-// append that follows an acknowledged entry. The hint in a rejection never points before the last
-// acknowledged entry.
+// I15: A follower never takes back what it has acknowledged to the leader of its term. It accepts
+// an append that follows an acknowledged entry. The hint in a rejection never points before the
+// last acknowledged entry.
 //
 // A violation:
 // 1. A follower acknowledges entry 10.
@@ -8,8 +8,8 @@
 // 3. The leader never goes back before entry 10, so it repeats that append for ever.
 //
 // Exceptions:
-// - A rejection may report a damaged disk. The leader then sends the lost entries again.
-// - A disk that was set back to an older copy lacks acknowledged entries through no fault of its
+// - A rejection may report a corrupt disk. The leader then sends the lost entries again.
+// - A disk that was rolled back to an older copy lacks acknowledged entries through no fault of its
 //   node.
 // - The node may have made a rejection before the acknowledgement. So acknowledgements of the
 //   current step do not count, and a rejection that waited for the disk is not checked.
@@ -25,26 +25,34 @@ import type { Rule } from "./rule.ts";
 interface Acknowledged {
   readonly term: Term;
   readonly leader: NodeId;
-  /** The last index that it had acknowledged when its latest step ended. */
+  /** The highest index that the follower had acknowledged by the end of its latest step. */
   index: LogIndex;
-  /** The last index that it has acknowledged so far. */
+  /** The highest index that the follower has acknowledged so far, including in the current step. */
   next: LogIndex;
 }
 
-/** Requests that arrived after their term had ended. */
+/** Counts the requests from one sender whose term was already over when they arrived. */
 interface Outdated {
-  /** The term of the receiver when they arrived. */
+  /** The receiver's term when the requests arrived. */
   readonly term: Term;
-  /** The number that it has not answered yet. A response may wait until that term is durable. */
+  /**
+   * How many of the requests may still cause a rejection. A response may wait until `term` is
+   * durable.
+   */
   count: number;
 }
 
 /** Checks that a follower does not reject what it has acknowledged (I15). */
 export class AcknowledgedEntries implements Rule {
   readonly #acknowledged = new Map<NodeId, Acknowledged>();
-  /** The outdated requests at each node, by receiver and then by sender. */
+  /**
+   * The requests with an outdated term that each node has received, by receiver and then by sender.
+   */
   readonly #outdated = new Map<NodeId, Map<NodeId, Outdated>>();
-  /** Messages that waited for the disk. The node made them earlier, perhaps in another order. */
+  /**
+   * Messages that were held back until a disk write finished. The node created them earlier,
+   * perhaps in another order than it sends them.
+   */
   readonly #released = new WeakSet<Envelope>();
 
   onReceived(node: ObservableNode, from: NodeId, message: Message): void {
@@ -116,7 +124,10 @@ export class AcknowledgedEntries implements Rule {
     );
   }
 
-  /** Uses up one outdated request that could explain a rejection. Returns whether there was one. */
+  /**
+   * Whether node `id` has received a request with an outdated term from `to` that could explain a
+   * rejection. If so, this uses that request up, so that it explains only one.
+   */
   #takeOutdated(id: NodeId, to: NodeId, term: Term): boolean {
     const known = this.#outdated.get(id)?.get(to);
     if (known?.term !== term || known.count === 0) return false;

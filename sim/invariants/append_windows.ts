@@ -40,7 +40,6 @@ export class AppendWindows implements Rule {
   /** The consecutive appends that are not acknowledged, by sender and then by receiver. */
   readonly #underWay = new Map<NodeId, Map<NodeId, readonly Sent[]>>();
 
-  /** Begins with no appends. */
   constructor(windows: FlowControlOptions) {
     this.#windows = windows;
   }

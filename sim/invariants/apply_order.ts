@@ -22,7 +22,6 @@ export class ApplyOrder implements Rule {
   readonly #globalLog: GlobalLog;
   readonly #applied = new Map<NodeId, LogIndex>();
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }

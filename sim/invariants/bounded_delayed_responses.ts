@@ -12,7 +12,10 @@ import type { Envelope } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** Checks that a batch releases one message of each type for each peer at most (I37). */
+/**
+ * Checks that, of the messages held back for one disk write, each peer gets at most one of each
+ * type (I37).
+ */
 export class BoundedDelayedResponses implements Rule {
   onReleased({ id }: ObservableNode, envelopes: readonly Envelope[]): void {
     const kinds = new Set(envelopes.map(({ message, to }) => `${message.type} to ${to}`));

@@ -20,10 +20,13 @@ const LACKING_MAX = 1_000;
 export class CaughtUpVoters implements Rule {
   readonly #responses: FollowerResponses;
   readonly #timeoutMs: number;
-  /** The time of each node's last input, by its own clock. The node takes that as the present. */
+  /**
+   * The time of each node's last input, by its own clock. The node uses that time as the current
+   * time.
+   */
   readonly #nowMs = new Map<NodeId, number>();
 
-  /** Begins with nothing seen. `timeoutMs` is the shortest election timeout. */
+  /** @param timeoutMs The shortest election timeout. */
   constructor(responses: FollowerResponses, timeoutMs: number) {
     this.#responses = responses;
     this.#timeoutMs = timeoutMs;

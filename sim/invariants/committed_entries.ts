@@ -23,12 +23,11 @@ import type { Rule } from "./rule.ts";
 export class CommittedEntries implements Rule {
   readonly #globalLog: GlobalLog;
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }
 
-  /** Checks that a batch overwrites no committed entry. */
+  /** Checks that a disk write overwrites no committed entry. */
   onPersisting({ id, disk }: ObservableNode, { entries }: PersistBatch): void {
     const first = entries[0];
     if (first === undefined || first.index > this.#globalLog.committedIndex) return;

@@ -9,10 +9,10 @@
 // 1. The voters are A, B and C.
 // 2. The leader appends a configuration of A to E, without a joint configuration between the two.
 // 3. A and B are a quorum of the old one, and C, D and E of the new one. Each group can elect a
-//    leader.
+// leader.
 //
 // Exceptions:
-// - A node that starts with a damaged last configuration cannot read it, so its choice is not
+// - A node that starts with a corrupt last configuration cannot read it, so its choice is not
 //   checked. It does not lead until that entry is repaired.
 
 import { bytesEqual } from "@raftkv/core/bytes";
@@ -27,12 +27,14 @@ import type { Rule, Step } from "./rule.ts";
 export class Configurations implements Rule {
   readonly #globalLog: GlobalLog;
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }
 
-  /** Checks that the node uses the last configuration of a batch, since a batch ends its log. */
+  /**
+   * If a disk write contains configuration entries, checks that the node uses the last of them. The
+   * entries of a write are always the end of the node's log.
+   */
   onWriting({ configuration, id }: ObservableNode, { entries }: PersistBatch): void {
     const last = entries.findLast(({ kind }) => kind === "configuration");
     if (last === undefined || configuration === null) return;
@@ -90,7 +92,7 @@ export class Configurations implements Rule {
       const term = disk.termAt(index);
       const entry = term === null ? undefined : this.#globalLog.written(index, term)?.entry;
       if (entry?.kind !== "configuration") continue;
-      // The node cannot read a damaged entry.
+      // The node cannot read a corrupt entry.
       if (disk.isLost(index)) return;
       invariant(
         configurationIndex === index,
@@ -118,7 +120,9 @@ export function hasVote({ voters, votersOutgoing }: Configuration, id: NodeId): 
   return voters.includes(id) || votersOutgoing.includes(id);
 }
 
-/** Whether some nodes are a majority, or one of each half of a joint configuration. */
+/**
+ * Whether `ids` are a majority of the voters. A joint configuration needs a majority of each half.
+ */
 export function isQuorum(
   { voters, votersOutgoing }: Configuration,
   ids: ReadonlySet<NodeId>,

@@ -23,18 +23,19 @@ import type { NodeInput, SimulationObserver } from "../observe/observer.ts";
 interface Write {
   readonly payload: Uint8Array;
   readonly deadlineMs: number;
-  /** The last term in which its node forwarded it or was the leader. It is 0 until then. */
+  /** The last term in which the node forwarded the write or was itself the leader; 0 until then. */
   term: number;
   isForwarded: boolean;
   /**
-   * Whether its node has since installed a snapshot. `hasMetNoId` says whether it has since applied
-   * a command without a proposal id.
+   * Whether the node has installed a snapshot since it proposed or forwarded the write. The
+   * snapshot may contain the write.
    */
   isSkipped: boolean;
+  /** Whether the node has applied a command without a proposal id since the write arrived. */
   hasMetNoId: boolean;
 }
 
-/** A node from one start to the next crash. */
+/** What the checker knows about a node between one start and the next crash. */
 interface NodeRun {
   readonly writes: Map<RequestId, Write>;
   isStopping: boolean;

@@ -1,7 +1,7 @@
 // I19: A message promises only what its sender's disk holds (figure 2 of the Raft paper: "updated
 // on stable storage before responding"). That covers acknowledged entries, an acknowledged
 // snapshot, and the end of the log in a vote request. A node neither acknowledges nor campaigns
-// with entries that it has lost to damage.
+// with entries that it has lost to disk corruption.
 //
 // A violation:
 // 1. A follower receives entry 7, and acknowledges it before the sync ends.
@@ -9,7 +9,7 @@
 // 3. The follower loses power, so the committed entry is no longer on a majority.
 //
 // Exceptions:
-// - A damaged entry does not matter once a snapshot covers it.
+// - A corrupt entry does not matter once a snapshot covers it.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, LogIndex } from "@raftkv/core/raft";
@@ -42,7 +42,7 @@ export class DurablePromises implements Rule {
   }
 }
 
-/** Checks that no entry between the snapshot and `index` is lost to damage. */
+/** Checks that no entry between the node's snapshot and `index` was lost to disk corruption. */
 function demandWhole(node: ObservableNode, index: LogIndex, what: string): void {
   const { disk, id } = node;
   const covered = Math.max(disk.baseIndex, disk.snapshotIndex, node.status()?.snapshotIndex ?? 0);

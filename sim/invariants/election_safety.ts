@@ -13,7 +13,6 @@ import type { Rule, Step } from "./rule.ts";
 export class ElectionSafety implements Rule {
   readonly #globalLog: GlobalLog;
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }

@@ -21,7 +21,8 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /**
- * The distance between two compared indexes. A hash covers all earlier entries, so that is enough.
+ * State hashes are compared at every index that is a multiple of this. That is enough, because a
+ * hash covers all earlier entries.
  */
 const HASHED_ENTRIES = 8;
 
@@ -36,9 +37,8 @@ export class EqualStates implements Rule {
   readonly #ahead = new Map<NodeId, LogIndex>();
 
   /**
-   * Begins with nothing seen.
-   *
-   * @param isExcused Returns whether a machine is wrong on purpose by now.
+   * @param isExcused Returns whether a test has made a state wrong on purpose, which turns the
+   * checks off.
    */
   constructor(
     node: (id: NodeId) => ObservableNode | undefined,

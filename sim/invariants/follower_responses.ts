@@ -6,16 +6,16 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
-/** Responses of a follower in a term. */
+/** A summary of the responses that a leader has received from one follower in one term. */
 export interface Responses {
   /**
-   * The time of its last response, or of the last progress of a long message, by the leader's
-   * clock.
+   * When the leader last got a response from the follower, or learned that a part of a long message
+   * had arrived, by the leader's clock.
    */
   atMs: number;
-  /** Whether it has accepted an append. */
+  /** Whether the follower has accepted an append in this term. */
   hasAccepted: boolean;
-  /** The highest index that it has acknowledged, as an entry or in a snapshot. */
+  /** The highest index that the follower has acknowledged, as an entry or in a snapshot. */
   upTo: LogIndex;
 }
 
@@ -23,7 +23,10 @@ export interface Responses {
 export class FollowerResponses implements Rule {
   readonly #terms = new Map<NodeId, { term: Term; readonly by: Map<NodeId, Responses> }>();
 
-  /** Returns the answers of `follower` to a node in a term that it led; null if there is none. */
+  /**
+   * Returns the responses that `leader` has received from `follower` in `term`; null if there are
+   * none.
+   */
   of(leader: NodeId, term: Term, follower: NodeId): Responses | null {
     const known = this.#terms.get(leader);
     return known?.term === term ? known.by.get(follower) ?? null : null;

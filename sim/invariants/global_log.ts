@@ -15,7 +15,10 @@ import {
 /** An entry that some disk has held. */
 export interface WrittenEntry {
   readonly entry: Entry;
-  /** The term of the entry before it, on the first disk that held it; null if that has none. */
+  /**
+   * The term of the preceding entry, on the first disk that held this one; null if that disk lacked
+   * it.
+   */
   readonly previousTerm: Term | null;
 }
 
@@ -23,7 +26,7 @@ export interface WrittenEntry {
 export class GlobalLog {
   /** Leader of each term. */
   readonly leaders: Map<Term, NodeId> = new Map();
-  /** The number of entries that a leader of a later term has committed. */
+  /** The number of entries that were committed by a leader of a later term than their own. */
   inherited = 0;
   readonly #written = new Map<number, WrittenEntry>();
   /** The term of each committed entry, and the term of the leader that committed it. */
@@ -33,7 +36,10 @@ export class GlobalLog {
 
   readonly #firstIndex: number;
 
-  /** @param start The end of the snapshot from which the cluster was restored, if it was. */
+  /**
+   * @param start If the cluster was restored from a snapshot, the last entry that the snapshot
+   * covers.
+   */
   constructor(start: LogPosition = POSITION_ZERO) {
     this.#firstIndex = Math.max(1, start.index);
     if (start.index > 0) this.commit(start.term, start.term);
@@ -44,7 +50,7 @@ export class GlobalLog {
     return this.#firstIndex + this.#committed.length - 1 as LogIndex;
   }
 
-  /** The term of a committed entry, or undefined. */
+  /** Returns the term of the committed entry at `index`; undefined if none is recorded there. */
   committedTerm(index: LogIndex): Term | undefined {
     return this.#committed[index - this.#firstIndex]?.term;
   }
@@ -59,7 +65,10 @@ export class GlobalLog {
     return this.#written.get(placeOf(index, term));
   }
 
-  /** A committed entry, if any disk has held it. */
+  /**
+   * Returns the committed entry at `index`; undefined if there is none, or no disk was seen to
+   * write it.
+   */
   committedEntry(index: LogIndex): Entry | undefined {
     const term = this.committedTerm(index);
     return term === undefined ? undefined : this.written(index, term)?.entry;

@@ -64,19 +64,22 @@ import { StuckLeaders } from "./stuck_leaders.ts";
 import { UncommittedTails } from "./uncommitted_tails.ts";
 import { UpToDateVotes } from "./up_to_date_votes.ts";
 
-/** Counts of events. A run in which one of them stays 0 has tested less than it seems. */
+/**
+ * Counts of the events that the invariant checker has seen. If a count stays 0, the run has not
+ * tested that situation.
+ */
 export interface Sightings {
-  /** The terms that have had a leader. */
+  /** The number of terms that have had a leader. */
   readonly leaderships: number;
-  /** Elections that were won while another node still acted as leader. */
+  /** The number of elections that were won while another node still acted as leader. */
   readonly rivals: number;
-  /** Batches that replaced entries already on a disk. */
+  /** The number of disk writes that replaced log entries that were already durable. */
   readonly truncations: number;
-  /** Entries committed by a leader of a later term than their own. */
+  /** The number of entries that were committed by a leader of a later term than their own. */
   readonly inherited: number;
-  /** Snapshots that took the place of a log. */
+  /** The number of snapshots that nodes have received from a peer and installed. */
   readonly installs: number;
-  /** Messages, by type. */
+  /** The number of messages sent, by type. */
   readonly messages: ReadonlyMap<Message["type"], number>;
 }
 
@@ -92,14 +95,15 @@ export class InvariantChecker implements NodeObserver {
   #installs = 0;
 
   /**
-   * Begins with an empty memory.
+   * Creates a checker that has seen no events.
    *
-   * @param nodes Every node there is, members or not.
-   * @param timing The nodes' timeouts: the defaults of production, if not given.
-   * @param windows The nodes' windows: the defaults of production, if not given.
-   * @param statesMayDiffer Whether some machines are wrong on purpose, so that I13 is not asked for.
-   *   A function says that at each event.
-   * @param start The end of the snapshot from which the cluster was restored, if it was.
+   * @param nodes Returns all nodes, whether or not they are members.
+   * @param timing The nodes' timeouts. Default: those of production.
+   * @param windows The nodes' limits of flow control. Default: those of production.
+   * @param statesMayDiffer Whether some state machines are wrong on purpose, so that I13 is not
+   * checked. If it is a function, it is called again at each event.
+   * @param start If the cluster was restored from a snapshot, the last entry that the snapshot
+   * covers.
    */
   constructor(
     nodes: () => readonly ObservableNode[],
@@ -161,7 +165,9 @@ export class InvariantChecker implements NodeObserver {
     ]);
   }
 
-  /** Returns the counts so far. */
+  /**
+   * The counts of elections, log truncations, messages and other events that the checker has seen.
+   */
   get sightings(): Sightings {
     return {
       leaderships: this.#globalLog.leaders.size,
@@ -287,7 +293,7 @@ export class InvariantChecker implements NodeObserver {
   }
 }
 
-/** The rules that implement each hook. */
+/** For each hook of `Rule`, the checkers that implement it. */
 type Hooks = { readonly [Moment in keyof Rule]-?: readonly Rule[] };
 
 function hooksOf(rules: readonly Rule[]): Hooks {

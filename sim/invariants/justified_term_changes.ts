@@ -25,13 +25,13 @@ import { isQuorum } from "./configurations.ts";
 import type { LeaderContact } from "./leader_contact.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** The causes for a later term that a node has received since its start. */
+/** What a node has received since its start that allows it to raise its term. */
 interface ReceivedTerm {
-  /** The latest term that it may enter without a campaign. */
+  /** The highest term that the node may enter without campaigning. */
   term: Term;
-  /** The latest term in which a leader has asked it to campaign. */
+  /** The highest term in which a leader has asked the node to campaign, with `timeout_now`. */
   called: Term;
-  /** The nodes that have granted it a pre-vote, by term. */
+  /** The peers that have granted the node a pre-vote, by term. */
   readonly encouragedBy: Map<Term, Set<NodeId>>;
 }
 
@@ -40,7 +40,6 @@ export class JustifiedTermChanges implements Rule {
   readonly #contact: LeaderContact;
   readonly #received = new Map<NodeId, ReceivedTerm>();
 
-  /** Begins with nothing received. */
   constructor(contact: LeaderContact) {
     this.#contact = contact;
   }
@@ -69,7 +68,7 @@ export class JustifiedTermChanges implements Rule {
     } else if (this.#mustFollow(node, message)) received.term = later(received.term, term);
   }
 
-  /** Whether the message allows the node to enter its term. */
+  /** Whether receiving `message` allows the node to enter the message's term. */
   #mustFollow(node: ObservableNode, message: RaftMessage): boolean {
     if (message.type === "pre_vote_request") return false;
     if (message.type !== "vote_request" || message.transfer) return true;

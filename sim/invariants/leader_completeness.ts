@@ -18,7 +18,6 @@ import type { Rule, Step } from "./rule.ts";
 export class LeaderCompleteness implements Rule {
   readonly #globalLog: GlobalLog;
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }

@@ -28,22 +28,27 @@ export class LeaderContact implements Rule {
   readonly #suspicionMs: number;
   readonly #hasLeases: boolean;
   readonly #contacts = new Map<NodeId, Contact>();
-  /** The time until which each node may withhold its vote, by its own clock. */
+  /** With lease reads, the time until which each node may refuse all votes, by its own clock. */
   readonly #withheldUntilMs = new Map<NodeId, number>();
 
-  /** Begins without contacts. */
   constructor({ electionTimeoutMsMin, leaseDriftMs, suspicionMsMin = Infinity }: RaftTiming) {
     this.#timeoutMs = electionTimeoutMsMin;
     this.#hasLeases = leaseDriftMs !== undefined;
     this.#suspicionMs = Math.min(electionTimeoutMsMin, this.#hasLeases ? Infinity : suspicionMsMin);
   }
 
-  /** Returns the leader that a node must still trust, or null if there is none. */
+  /**
+   * Returns the leader from which `node` has heard so recently that it must not support another
+   * candidate; null if there is none.
+   */
   leaderOf(node: ObservableNode): NodeId | null {
     return this.#heardWithin(node, this.#suspicionMs);
   }
 
-  /** Whether a node leads, may still trust a leader, or may withhold its vote for a lease. */
+  /**
+   * Whether a node may refuse to support another candidate: it leads, has heard from a leader
+   * within the shortest election timeout, or may have to protect a leader's lease.
+   */
   isLoyal(node: ObservableNode): boolean {
     return node.status()?.role === "leader" || this.#heardWithin(node, this.#timeoutMs) !== null ||
       this.#mayWithholdVote(node);
@@ -88,7 +93,10 @@ export class LeaderContact implements Rule {
     this.#contacts.delete(id);
   }
 
-  /** Whether a node may have promised to grant no vote now, perhaps before its restart. */
+  /**
+   * Whether a node may refuse all votes now to protect a leader's lease, perhaps one that it
+   * supported before its restart.
+   */
   #mayWithholdVote({ clock, id }: ObservableNode): boolean {
     return clock.monotonicMs < (this.#withheldUntilMs.get(id) ?? -Infinity);
   }

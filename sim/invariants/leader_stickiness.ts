@@ -20,12 +20,14 @@ import type { Rule } from "./rule.ts";
 /** Checks that a node which hears its leader supports no other candidate (I40). */
 export class LeaderStickiness implements Rule {
   readonly #contact: LeaderContact;
-  /** The vote requests that each node was free to grant, since its start. */
+  /** For each node, the vote requests since its start that leader stickiness allowed it to grant. */
   readonly #mayVote = new Map<NodeId, Set<string>>();
-  /** The latest pre-vote requests that each node was free to grant. They arrived at one time. */
+  /**
+   * For each node, the latest pre-vote requests that leader stickiness allowed it to grant. Only
+   * requests that arrived at the same instant are kept together.
+   */
   readonly #mayPreVote = new Map<NodeId, { readonly asked: string; readonly atMs: number }[]>();
 
-  /** Begins without requests. */
   constructor(contact: LeaderContact) {
     this.#contact = contact;
   }

@@ -23,7 +23,6 @@ import type { Rule } from "./rule.ts";
 export class LogMatching implements Rule {
   readonly #globalLog: GlobalLog;
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }

@@ -19,7 +19,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
-/** Appends to a follower in a term. */
+/** What a leader has sent to one follower in one term, and what the follower has acknowledged. */
 interface Sent {
   readonly term: Term;
   /** The highest index that the leader has sent. */
@@ -27,7 +27,10 @@ interface Sent {
   acknowledged: LogIndex;
   /** The start of the wait for a response, by the leader's clock. */
   quietSinceMs: number;
-  /** Whether an append is due in this step. `wasOwed` says the same of the previous step. */
+  /**
+   * Whether the leader must send the follower an append in the current step. `wasOwed` says the
+   * same of the previous step.
+   */
   isOwed: boolean;
   wasOwed: boolean;
 }
@@ -37,7 +40,7 @@ export class LostAppends implements Rule {
   readonly #timeoutMs: number;
   readonly #sent = new Map<NodeId, Map<NodeId, Sent>>();
 
-  /** Begins with nothing sent. `timeoutMs` is the shortest election timeout. */
+  /** @param timeoutMs The shortest election timeout. */
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs;
   }

@@ -26,7 +26,6 @@ export class MatchIndex implements Rule {
   readonly #responses: FollowerResponses;
   readonly #node: (id: NodeId) => ObservableNode | undefined;
 
-  /** Begins with nothing seen. */
   constructor(
     globalLog: GlobalLog,
     responses: FollowerResponses,

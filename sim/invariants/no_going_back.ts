@@ -16,10 +16,9 @@ import type { Rule } from "./rule.ts";
 /** Checks that a restarted node serves no older state than it had (I57). */
 export class NoGoingBack implements Rule {
   readonly #globalLog: GlobalLog;
-  /** The index that each node must have applied before it serves. */
+  /** The index that each node must have applied after its start before it may serve stale reads. */
   readonly #owed = new Map<NodeId, number>();
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }

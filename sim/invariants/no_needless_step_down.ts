@@ -20,7 +20,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import { isQuorum } from "./configurations.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** The time that a batch has taken, by its node's clock. */
+/** The start and end of a node's latest disk write, by the node's clock. */
 interface Writing {
   readonly sinceMs: number;
   /** The time at which the node learned that the batch is durable, or Infinity until then. */
@@ -30,11 +30,12 @@ interface Writing {
 /** Checks that a leader steps down only with a cause (I40). */
 export class NoNeedlessStepDown implements Rule {
   readonly #timing: RaftTiming;
-  /** The time of the last response of each peer in the current term, by receiver and its clock. */
+  /**
+   * When each node last got a response from each peer in its current term, by the node's own clock.
+   */
   readonly #heardMs = new Map<NodeId, Map<NodeId, number>>();
   readonly #writing = new Map<NodeId, Writing>();
 
-  /** Begins without messages. */
   constructor(timing: RaftTiming) {
     this.#timing = timing;
   }

@@ -35,9 +35,12 @@ interface Placed {
   readonly configuration: Configuration;
 }
 
-/** State of a running node at the end of its last two steps. */
+/** What the checker remembers about a running node from its last two steps. */
 interface Known {
-  /** The commit index before the last step. The node knew at least that when it campaigned. */
+  /**
+   * The node's commit index before its last step. If the node began a campaign in that step, it
+   * knew at least this index to be committed.
+   */
   committed: LogIndex;
   last: NodeStatus;
 }
@@ -51,7 +54,6 @@ export class OnlyVotersCampaign implements Rule {
   readonly #held = new Map<NodeId, Placed[]>();
   readonly #known = new Map<NodeId, Known>();
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }

@@ -19,7 +19,10 @@ interface Posted {
 
 /** Checks the sender and the receiver of each delivered message (I44). */
 export class PeerAuthentication implements Rule {
-  /** The sent messages, by the identity of their arrays. An impostor's equal bytes do not match. */
+  /**
+   * The sender and receivers of each sent message, keyed by the identity of its byte array. An
+   * impostor's message therefore does not match, even if it has the same bytes.
+   */
   readonly #posted = new WeakMap<Uint8Array, Posted>();
 
   onPosted({ id }: ObservableNode, to: NodeId, bytes: Uint8Array): void {

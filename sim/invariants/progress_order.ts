@@ -12,8 +12,8 @@
 // Exceptions:
 // - The purged entries may be covered by a snapshot that only the disk knows of. A received
 //   snapshot is durable a moment before a busy node learns that.
-// - Damage may destroy the snapshot that covered the purged entries. The node then waits for
-//   another.
+// - Disk corruption may destroy the snapshot that covered the purged entries. The node then waits
+//   for another.
 
 import { invariant } from "@raftkv/core";
 import type { ObservableNode } from "../observe/observable_node.ts";
@@ -44,14 +44,14 @@ export class ProgressOrder implements Rule {
     const isCovered = !disk.isCompacted(status.snapshotIndex) ||
       !disk.isCompacted(disk.snapshotIndex);
     invariant(
-      // A node whose snapshot is lost to damage has no state until it gets another.
+      // A node whose snapshot was lost to corruption has no state until it gets another.
       disk.isStateLost || isCovered,
       "I12 order of progress: only what a snapshot covers is purged",
       detail,
     );
   }
 
-  /** Checks that a node which starts calls only durable entries committed. */
+  /** Checks that, at a node's start, its commit index lies within its durable log. */
   onStarted(node: ObservableNode): void {
     const status = node.status();
     if (status === null) return;

@@ -39,10 +39,12 @@ export class RefusedVotes implements Rule {
   readonly #contact: LeaderContact;
   /** The nodes that are waiting for their disk to finish a batch. */
   readonly #writing = new Set<NodeId>();
-  /** The number of refusals that each voter may still send, by candidate, kind and term. */
+  /**
+   * How many refusals each voter has a valid reason to send, by candidate, kind of request and
+   * term.
+   */
   readonly #caused = new Map<NodeId, Map<string, number>>();
 
-  /** Begins without requests. */
   constructor(contact: LeaderContact) {
     this.#contact = contact;
   }
@@ -93,7 +95,10 @@ export class RefusedVotes implements Rule {
     return !this.#contact.isLoyal(node);
   }
 
-  /** Returns the end of a node's log; null if its disk does not show it. */
+  /**
+   * Returns the position of the last entry of a node's log; null if its disk may differ from its
+   * memory.
+   */
   #lastOf(node: ObservableNode): LogPosition | null {
     const { disk, id } = node;
     const { lastIndex: index } = disk;
@@ -111,7 +116,7 @@ export class RefusedVotes implements Rule {
   }
 }
 
-/** Whether a node is a quorum alone, in the configuration in force for it. */
+/** Whether a node is a quorum by itself in its current configuration. */
 function isAlone({ configuration, id }: ObservableNode): boolean {
   return configuration !== null && isQuorum(configuration, new Set([id]));
 }

@@ -20,7 +20,6 @@ import type { Rule, Step } from "./rule.ts";
 export class RemovedLeaders implements Rule {
   readonly #globalLog: GlobalLog;
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }

@@ -16,7 +16,7 @@
 //
 // Exceptions:
 // - An empty append may announce the commit of entries that are in flight, once for each index.
-// - A follower that reports a damaged disk may be sent acknowledged entries again, since it has
+// - A follower that reports a corrupt disk may be sent acknowledged entries again, since it has
 //   lost them.
 // - Any acceptance counts as a cause, even a late one. It still allows no acknowledged entry to be
 //   sent again.
@@ -40,10 +40,11 @@ import type { Rule, Step } from "./rule.ts";
 
 /** The state of replication to one follower in one term. */
 interface Feed {
-  /** The index before the latest append and its last index, or null before the first append. */
+  /** The `previous` index and the last index of the latest append; null before the first append. */
   last: { readonly after: LogIndex; readonly end: LogIndex } | null;
   /**
-   * Whether the leader is certainly probing: it waits for the response to the latest append alone.
+   * Whether the leader is certainly probing the follower, and so waits only for the response to its
+   * latest append.
    */
   isProbed: boolean;
   /** Whether a snapshot is being sent. */
@@ -52,11 +53,12 @@ interface Feed {
   acknowledged: LogIndex;
   /** The last commit index that an empty append has announced. */
   announced: number;
-  /** The cause for resending that has arisen in the current step. */
-  cause: "none" | "accepted" | "other";
   /**
-   * The cause that arose in the step that has just ended. It justifies the messages of that step.
+   * The reason for resending entries that has arisen in the current step: the follower has accepted
+   * an append, or something else has happened that the top of this file lists.
    */
+  cause: "none" | "accepted" | "other";
+  /** The value that `cause` had when the last step ended. It justifies the messages of that step. */
   due: "none" | "accepted" | "other";
 }
 

@@ -9,28 +9,31 @@ import type { NodeObserver } from "../observe/observer.ts";
 
 /** A node at the end of a step. */
 export interface NodeView {
-  /** Its own status. */
+  /** The status that the node itself reports. */
   readonly status: NodeStatus;
-  /** The configuration that it uses. */
+  /** The configuration that the node uses. */
   readonly configuration: Configuration;
-  /** Index of that configuration in the log. */
+  /** The log index of the node's configuration. */
   readonly configurationIndex: number;
 }
 
-/** A step of a node that has changed something. */
+/** A step of a node that has changed its status or its configuration. */
 export interface Step {
   readonly node: ObservableNode;
-  /** State now. */
+  /** The node's status and configuration after this step. */
   readonly now: NodeView;
-  /** State at the end of the step before; null if this is its first since it started. */
+  /**
+   * The node's status and configuration after its previous step; null for its first step since it
+   * started.
+   */
   readonly before: NodeView | null;
 }
 
-/** Entries that were not known to be committed before. */
+/** A step in which a node commits entries that no node was known to have committed before. */
 export interface Commit extends Step {
-  /** The first of them. */
+  /** The index of the first newly committed entry. */
   readonly first: LogIndex;
-  /** The last of them. */
+  /** The index of the last newly committed entry. */
   readonly last: LogIndex;
 }
 
@@ -45,7 +48,7 @@ export interface Rule extends Omit<Partial<NodeObserver>, "onStepped"> {
   onStepped?(step: Step): void;
   /** Called when a term gets its first leader. */
   onElected?(step: Step): void;
-  /** Called when a node's commit index passes that of the global log. */
+  /** Called when a node's commit index exceeds the highest one that any node has had so far. */
   onCommitting?(commit: Commit): void;
   /** Called after `onStepped`, once the global log has recorded the commits of that step. */
   onCommitted?(step: Step): void;

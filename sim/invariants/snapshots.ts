@@ -22,7 +22,6 @@ import type { Rule } from "./rule.ts";
 export class Snapshots implements Rule {
   readonly #globalLog: GlobalLog;
 
-  /** Begins with nothing seen. */
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }

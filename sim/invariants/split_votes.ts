@@ -25,17 +25,24 @@ import type { Rule } from "./rule.ts";
 /** The state of a node's current or next campaign. */
 interface Campaign {
   term: Term;
-  /** The nodes that have responded to its vote request in that term. */
+  /** The peers that have responded to the node's vote request in `term`. */
   readonly answered: Set<NodeId>;
-  /** The members that it must ask again, each with whether the request is due by the next step. */
+  /**
+   * The members to which the candidate must send its vote request again, because their link has
+   * come up. The value is whether the request must be sent by the next step.
+   */
   readonly owed: Map<NodeId, boolean>;
-  /** The voters with a smaller id that have asked it for a pre-vote in this step. */
+  /**
+   * The voters with a smaller id that have asked this pre-candidate for a pre-vote in the current
+   * step.
+   */
   readonly rivals: Set<NodeId>;
   /**
-   * The rivals of the last step, if it is still a pre-candidate. It must grant them no pre-vote.
+   * The `rivals` of the last step, if the node is still a pre-candidate. It must not grant them a
+   * pre-vote, since granting one would have ended its own campaign.
    */
   refused: readonly NodeId[];
-  /** Whether it is waiting for its disk to finish a batch. */
+  /** Whether the node is waiting for a disk write to finish. */
   isWriting: boolean;
 }
 

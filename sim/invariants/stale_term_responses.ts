@@ -16,11 +16,17 @@ import type { Envelope, Message, NodeId, PersistBatch, Term } from "@raftkv/core
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** Checks that no promise is sent after its term (I19). */
+/**
+ * Checks that a node sends vote messages and acknowledgements only in the term that they carry
+ * (I19).
+ */
 export class StaleTermResponses implements Rule {
-  /** The term in which each node gave its disk the last batch. */
+  /** The term in which each node began its latest disk write. */
   readonly #written = new Map<NodeId, Term>();
-  /** The messages that waited for a batch. Their node may have entered a later term since. */
+  /**
+   * The messages that were held back until a disk write finished. Their sender may have entered a
+   * later term since.
+   */
   readonly #released = new WeakSet<Envelope>();
 
   onWriting(node: ObservableNode, _batch: PersistBatch): void {

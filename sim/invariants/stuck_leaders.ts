@@ -22,14 +22,14 @@ const SLOWDOWN_MAX = 8;
 /** Checks that a leader whose disk hangs stops its heartbeats (I41). */
 export class StuckLeaders implements Rule {
   readonly #limitMs: number;
-  /** Start of each unfinished batch, by the node's clock. */
+  /** When each node began each of its unfinished disk writes, by the node's clock. */
   readonly #writing = new Map<NodeId, Map<BatchId, number>>();
-  /** The start of the latest batch of each node. */
+  /** When each node began its latest disk write, by the node's clock. */
   readonly #beganMs = new Map<NodeId, number>();
-  /** The times that the last two finished batches of each node took, the newest first. */
+  /** The durations of each node's last two finished disk writes, the newest first. */
   readonly #lastMs = new Map<NodeId, readonly number[]>();
 
-  /** Begins with idle disks. `timeoutMs` is the longest election timeout. */
+  /** @param timeoutMs The longest election timeout. */
   constructor(timeoutMs: number) {
     this.#limitMs = TIMEOUTS_MAX * timeoutMs;
   }

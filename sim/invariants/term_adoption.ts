@@ -37,10 +37,12 @@ export class TermAdoption implements Rule {
   readonly #contact: LeaderContact;
   /** The term of each node at the end of its last step. */
   readonly #terms = new Map<NodeId, Term>();
-  /** The latest term that each node has received since. */
+  /**
+   * For each node, the message with the highest term that it must enter, among those of its current
+   * step.
+   */
   readonly #received = new Map<NodeId, ReceivedTerm>();
 
-  /** Begins with nothing received. */
   constructor(contact: LeaderContact) {
     this.#contact = contact;
   }

@@ -16,13 +16,14 @@ import { entrySizeBytes, type LogIndex, type NodeId, type PersistBatch } from "@
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** Checks that a leader accepts no command beyond its bound (I37). */
+/**
+ * Checks that a leader accepts no command once its uncommitted entries reach the size limit (I37).
+ */
 export class UncommittedTails implements Rule {
   readonly #bytesMax: number;
   /** The sizes of the uncommitted entries that each node has given to its disk. */
   readonly #sizes = new Map<NodeId, Map<LogIndex, number>>();
 
-  /** Begins with empty logs. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }

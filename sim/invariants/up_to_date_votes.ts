@@ -29,9 +29,12 @@ import type { Rule } from "./rule.ts";
 /** A vote request, and the voter's log when it arrived. */
 interface ReceivedRequest {
   readonly request: VoteRequest;
-  /** The end of the voter's durable log then, or null if it is not known. */
+  /** The last entry of the voter's durable log when the request arrived; null if it is not known. */
   readonly own: LogPosition | null;
-  /** Whether a snapshot has replaced that log, and the voter did not know it at the request. */
+  /**
+   * Whether a snapshot has replaced the voter's log on disk, and the voter did not know that yet
+   * when the request arrived.
+   */
   isReplaced: boolean;
 }
 

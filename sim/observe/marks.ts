@@ -3,11 +3,13 @@
 // A batch of seeds fails if it never reaches a required mark, because its checks may then have
 // passed without testing anything.
 
-/** Counts reached marks. */
+/**
+ * Counts how often a simulation reached each coverage mark, which is a named situation of interest.
+ */
 export class Marks {
   readonly #counts = new Map<string, number>();
 
-  /** Counts a mark once more. */
+  /** Adds one to the count of a coverage mark. */
   hit(mark: string): void {
     this.#counts.set(mark, (this.#counts.get(mark) ?? 0) + 1);
   }
@@ -17,12 +19,12 @@ export class Marks {
     return this.#counts.get(mark) ?? 0;
   }
 
-  /** Counts by mark. */
+  /** The number of times that each coverage mark was reached, by the name of the mark. */
   get counts(): ReadonlyMap<string, number> {
     return this.#counts;
   }
 
-  /** Adds the marks of another run. */
+  /** Adds the counts of coverage marks from another run to these. */
   add(counts: Iterable<readonly [string, number]>): void {
     for (const [mark, count] of counts) {
       this.#counts.set(mark, (this.#counts.get(mark) ?? 0) + count);

@@ -17,11 +17,11 @@ import type { NodeClock } from "../clock/clock.ts";
 export interface ObservableDisk {
   /** The durable term and vote. */
   readonly hardState: HardState;
-  /** The last durable entry, or the last that a snapshot covers. */
+  /** The index of the last durable entry. If the log is empty, the last index that was compacted. */
   readonly lastIndex: LogIndex;
   /** The durable term at `index`; null if it is compacted away or not there. */
   termAt(index: LogIndex): Term | null;
-  /** The last compacted entry; 0 if there is none. */
+  /** The index of the last entry that was removed by log compaction; 0 if there is none. */
   readonly baseIndex: LogIndex;
   /**
    * The last entry that a snapshot on disk covers, even if the node has not yet been told of it.
@@ -30,12 +30,13 @@ export interface ObservableDisk {
   /** Whether `index` is compacted away. */
   isCompacted(index: LogIndex): boolean;
   /**
-   * Whether the content of the entry at `index` was lost to disk damage. Its term is still known.
+   * Whether the content of the entry at `index` was lost to disk corruption. Its term is still
+   * known.
    */
   isLost(index: LogIndex): boolean;
   /**
-   * Whether disk damage has destroyed every snapshot from which the log could be replayed. The node
-   * then waits for a snapshot from a peer.
+   * Whether disk corruption has destroyed every snapshot from which the log could be replayed. The
+   * node then waits for a snapshot from a peer.
    */
   readonly isStateLost: boolean;
   /** The node's record on disk of the last entry that it applied, if there is such a record. */
@@ -50,20 +51,26 @@ export interface ObservableDisk {
 export interface ObservableNode {
   /** The id of the node. */
   readonly id: NodeId;
-  /** The id of its data directory. */
+  /** The id of the node's data directory. */
   readonly incarnation: string;
-  /** Its clock. */
+  /** The node's monotonic clock. */
   readonly clock: Pick<NodeClock, "monotonicMs">;
-  /** Its disk. */
+  /** The node's durable state, which would survive a crash. */
   readonly disk: ObservableDisk;
-  /** Returns its own status, or null while it is down. */
+  /** Returns the status that the node itself reports, or null while it is down. */
   status(): NodeStatus | null;
   /** The configuration that the node currently uses, or null while it is down. */
   readonly configuration: Configuration | null;
-  /** Index of that configuration in its log, or null while it is down. */
+  /** The log index of the node's current configuration, or null while the node is down. */
   readonly configurationIndex: number | null;
-  /** Its replica, or null while it is down. */
+  /**
+   * The node's replica, or null while the node is down. Its `hasState` tells whether the node may
+   * serve from its own state, which must be no older than that of its last run.
+   */
   readonly replica?: { readonly hasState: boolean } | null;
-  /** The hash of its state, or null while it is down or if its machine has none. */
+  /**
+   * The hash of the node's state machine; null while the node is down or if the machine has no
+   * hash.
+   */
   readonly stateHash: string | null;
 }

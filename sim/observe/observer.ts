@@ -69,7 +69,10 @@ export interface SimulationObserver extends NodeObserver, EnvironmentObserver {}
  */
 export type DiskEvent = "torn_tail_cut" | "room_again";
 
-/** Calls several observers, in order. */
+/**
+ * An observer that passes each event on to a list of observers, in the order in which they were
+ * added.
+ */
 export class SimulationObservers implements SimulationObserver {
   readonly #all: Partial<SimulationObserver>[];
 

@@ -15,9 +15,9 @@ const KEPT_EVENTS = 200;
 
 /** A message as it leaves a node. */
 export interface TracedMessage {
-  /** Its sender. */
+  /** The node that sends the message. */
   readonly from: NodeId;
-  /** Its receiver. */
+  /** The node to which the message is addressed. */
   readonly to: NodeId;
   /** The encoded message. */
   readonly bytes: Uint8Array;
@@ -36,9 +36,9 @@ export class Trace {
   readonly #last: Event[] = [];
   readonly #time = new Float64Array(1);
   readonly #timeWords = new Uint32Array(this.#time.buffer);
-  /** Receives each event as a line, if set. */
+  /** If set, this is called with a line of text for each event that the trace records. */
   onLine: ((line: string) => void) | null = null;
-  /** Receives the text of each note, if set. */
+  /** If set, this is called with the text of each note, which is any event other than a message. */
   onNote: ((what: string) => void) | null = null;
 
   /** Creates an empty trace, which takes the times of events from `queue`. */
@@ -51,7 +51,7 @@ export class Trace {
     return `${this.#count}-${this.#hash.toString(16).padStart(8, "0")}`;
   }
 
-  /** Number of events. */
+  /** The number of events, both messages and notes, that the trace has recorded. */
   get count(): number {
     return this.#count;
   }

@@ -22,8 +22,8 @@ import type { World } from "../faults/fault.ts";
 import type { Marks } from "../observe/marks.ts";
 
 /**
- * The marks that a batch of runs must reach with any workload. `CoverageMarks` counts most of them,
- * and the faults and the run count the rest.
+ * The coverage marks (named situations) that a batch of simulated runs must reach with any
+ * workload. `CoverageMarks` counts most of them, and the faults and `runSeed` count the rest.
  */
 export const WORLD_MARKS = [
   "two leaders at a time",
@@ -66,7 +66,7 @@ export const WORLD_MARKS = [
   "a stranger was refused: bad_proof",
 ] as const;
 
-/** The name of a mark of the cluster. */
+/** The name of a coverage mark in {@linkcode WORLD_MARKS}, which do not depend on the workload. */
 export type WorldMark = typeof WORLD_MARKS[number];
 
 /** The role and configuration of a node after its previous step. */
@@ -75,7 +75,10 @@ interface Before {
   readonly configuration: Configuration;
 }
 
-/** An observer that counts coverage marks. It checks nothing. */
+/**
+ * An observer that counts the noteworthy situations that a run reaches, such as two leaders at a
+ * time. It checks nothing.
+ */
 export class CoverageMarks implements Partial<SimulationObserver> {
   readonly #world: World;
   readonly #marks: Marks;
@@ -92,7 +95,7 @@ export class CoverageMarks implements Partial<SimulationObserver> {
   /** The indexes of the snapshots that each node has saved. */
   readonly #snapshots = new Map<NodeId, Set<LogIndex>>();
 
-  /** Creates an observer of `world`, which counts in `marks`. */
+  /** Creates an observer of the cluster `world`, which adds its counts to `marks`. */
   constructor(world: World, marks: Marks) {
     this.#world = world;
     this.#marks = marks;

@@ -1,7 +1,7 @@
 // Ends the fault phase of a run, for `run.ts`. `heal` stops the faults. `drawCore` then picks the
 // "core": a random set of nodes that stay connected and must make progress on their own. The core
-// includes an undamaged majority of every configuration that may be in use. The run crashes or cuts
-// off all other nodes, which tests that a majority is enough.
+// includes a majority with intact disks of every configuration that may be in use. The run crashes
+// or cuts off all other nodes, which tests that a majority is enough.
 
 import type { Random } from "@raftkv/core";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
@@ -11,8 +11,9 @@ import type { World } from "../faults/fault.ts";
 import { isQuorum } from "../invariants/configurations.ts";
 
 /**
- * Draws the core among the running nodes. A node whose damage is not repaired yet does not count
- * towards the majority, because the only intact copy of an entry might lie outside the core.
+ * Picks at random the running nodes that stay connected after the faults and must make progress
+ * (the "core"). A node with unrepaired corruption does not count towards their majority, because
+ * the only intact copy of an entry might be on a node outside the core.
  */
 export function drawCore(world: World, random: Random): ReadonlySet<NodeId> {
   const core = new Set<NodeId>();
@@ -33,7 +34,7 @@ export function drawCore(world: World, random: Random): ReadonlySet<NodeId> {
 
 /**
  * Returns the newest configuration that is known to be committed, and every later one that a
- * running node uses. A node of the core could win an election with any of them.
+ * running node uses. A node could still win an election with any of them.
  */
 function newestConfigurations(world: World): readonly Configuration[] {
   const known = world.nodes.flatMap((node) => {
@@ -55,7 +56,7 @@ function newestConfigurations(world: World): readonly Configuration[] {
 
 /**
  * Ends the faults of the network, processes, disks and system clocks, and restarts every node that
- * still has a disk. Damaged data and the rates of monotonic clocks stay as they are.
+ * still has a disk. Corrupt data and the rates of monotonic clocks stay as they are.
  */
 export function heal(world: World): void {
   world.trace.note("* all faults end");

@@ -18,25 +18,25 @@ import { DRAWN_APART, FAULT_CLASSES } from "../faults/faults.ts";
 import { UPGRADE } from "../faults/upgrade.ts";
 import { WRONG_CLOCK } from "../faults/wrong_clock.ts";
 
-/** The choices that a seed makes before its run begins. */
+/** The settings and faults of one simulated run, which are derived from its seed before it begins. */
 export interface Plan {
-  /** The seed. */
+  /** The seed from which the plan was derived. */
   readonly seed: number;
   /** The initial number of voters. */
   readonly size: number;
-  /** Heartbeats and timeouts. */
+  /** The nodes' heartbeat interval and election timeouts. */
   readonly timing: RaftTiming;
   /** The limits of flow control, such as the number of unacknowledged messages. */
   readonly windows: FlowControlOptions;
-  /** The bytes of log that a node applies before a snapshot is due. */
+  /** How many bytes of log a node must apply, at least, before it takes the next snapshot. */
   readonly snapshotLogBytesMin: number;
-  /** Size of a snapshot's chunks. */
+  /** The largest snapshot chunk that a node sends in one message, in bytes. */
   readonly snapshotChunkBytes: number;
   /** The size of a log segment in bytes; undefined if the run uses the storage model, not files. */
   readonly segmentBytesMax: number | undefined;
-  /** The classes of faults that happen, by name. */
+  /** The names of the fault classes that the run injects. */
   readonly faults: readonly string[];
-  /** Duration of the faults, in milliseconds. */
+  /** How long the run injects faults, in milliseconds of virtual time. */
   readonly stormMs: number;
   /** Mean time between two client requests, in milliseconds. */
   readonly actMsMean: number;
@@ -46,18 +46,18 @@ export interface Plan {
   readonly quota: "none" | "ample" | "tight";
 }
 
-/** Parts of a plan to leave out or cut short. */
+/** Restrictions on the plan of a run, with which a failing seed can be repeated in a simpler form. */
 export interface PlanLimits {
-  /** Classes of faults that must not happen. */
+  /** The names of fault classes that the run must not inject. */
   readonly without?: readonly string[];
-  /** Longest time with faults, in milliseconds. */
+  /** The longest time for which the run may inject faults, in milliseconds of virtual time. */
   readonly stormMsMax?: number;
 }
 
 /**
- * The shares of runs that use the production store, which makes a run about 50 % slower. `failing`
- * applies to plans with disk faults, since most of those need that store. `sound` applies to the
- * other plans.
+ * The fraction of runs that use the production store, which makes a run about 50 % slower.
+ * `failing` applies to plans with disk faults, since most of those need that store. `sound` applies
+ * to the other plans.
  */
 const FILES_SHARES = { failing: 0.5, sound: 0.05 };
 
@@ -67,18 +67,24 @@ const HEAVY_SEEDS = 12;
 /** The share of the runs on the production store in which syncs fail. */
 const FAILED_SYNC_SHARE = 0.3;
 
-/** The share of runs with `set_back`, and independently the share with `run_twice`. */
+/**
+ * The probability that a run has the fault `set_back` (a rolled-back data directory). `run_twice`
+ * (a second process on a copy of the directory) is chosen independently, with the same probability.
+ */
 const COPIED_DIRECTORY_SHARE = 0.1;
 
-/** The share of runs with `wrong_clock`, and independently the share with `upgrade`. */
+/**
+ * The probability that a run has the fault `wrong_clock`. The fault `upgrade` is chosen
+ * independently, with the same probability.
+ */
 const CLOCK_AND_UPGRADE_SHARE = 0.3;
 
 /** The smallest memory quota of a node. `quotaOf` multiplies it by 1, 2 or 3. */
 const QUOTA_BYTES = { ample: 1 << 30, tight: 32_000 };
 
 /**
- * Windows of one entry per message and two messages in flight, so that logs are repaired entry by
- * entry. A leader that cannot commit refuses commands after about a dozen.
+ * Flow control with one entry per message and two messages in flight, so that logs are repaired
+ * entry by entry. A leader that cannot commit refuses further commands after about a dozen.
  */
 const NARROW_WINDOWS: FlowControlOptions = {
   ...DEFAULT_FLOW_CONTROL,
@@ -119,7 +125,7 @@ const PACES = [
   SHORT_TIMEOUTS,
 ];
 
-/** Draws the plan of a seed. */
+/** Derives the plan of a run from its seed: the cluster's size and settings, and the faults. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   const random = pcg32(2 * seed + 1);
   const either = <T>(...choices: T[]) => choices[Math.floor(random() * choices.length)] as T;

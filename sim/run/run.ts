@@ -19,7 +19,7 @@
 // - A member that a pending change removes meanwhile need not serve.
 // - With the `full_disk` fault, the members get more time to serve. A leader whose snapshot did not
 //   fit learns of free space only at its next attempt.
-// - A node may halt if a fault has made its disk fail, damaged it, or rolled it back.
+// - A node may halt if a fault has made its disk fail, corrupted it, or rolled it back.
 
 import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import { invariant, InvariantViolation, pcg32, type Random } from "@raftkv/core";
@@ -42,7 +42,10 @@ import type { Violation, Workload, WorkloadKind } from "./workload.ts";
 /** Share of runs in which all nodes restart once the faults are over. */
 const RESTART_SHARE = 0.3;
 
-/** The number of client actions after the core has recovered, and the time between them. */
+/**
+ * The number of client actions that a run makes after the cluster has recovered from the faults.
+ * `LAST_PAUSE_MS` is the time between them.
+ */
 const LAST_REQUESTS = 40;
 const LAST_PAUSE_MS = 20;
 
@@ -56,19 +59,21 @@ export interface RunOptions<Result> extends PlanLimits {
   readonly onCluster?: (cluster: Cluster<Result>) => void;
 }
 
-/** Result of a run. */
+/** The result of one simulated run, as {@linkcode runSeed} returns it. */
 export interface SeedReport {
-  /** The seed. */
+  /** The seed of the run. */
   readonly seed: number;
-  /** Plan, in one line. */
+  /** A one-line description of the run's settings and faults. */
   readonly plan: string;
-  /** Duration in virtual time, in milliseconds. */
+  /** The duration of the run, in milliseconds of virtual time. */
   readonly virtualMs: number;
-  /** Number of events in the trace, and their hash: equal in every run of the seed. */
+  /**
+   * The number of events in the run's trace, and their hash. It is equal in every run of the seed.
+   */
   readonly digest: string;
   /** The coverage marks (noteworthy situations) that the run reached, and how often. */
   readonly marks: ReadonlyMap<string, number>;
-  /** Number of client requests that were answered. */
+  /** The number of client requests that got a response. */
   readonly answered: number;
   /** The first violation of an invariant, or null if the run passed. */
   readonly violation: Violation | null;
@@ -141,12 +146,15 @@ class Run<Result> {
     });
   }
 
-  /** Number of client requests that were answered. */
+  /** The number of client requests that got a response. */
   get answeredCount(): number {
     return this.#workload.answeredCount;
   }
 
-  /** Injects the faults, heals the core and checks it. Returns the first violation, or null. */
+  /**
+   * Injects the faults, ends them, and checks that a majority of the nodes recovers. Returns the
+   * first violation, or null.
+   */
   async carryOut(): Promise<Violation | null> {
     try {
       await this.#injectFaults();
@@ -181,7 +189,10 @@ class Run<Result> {
     });
   }
 
-  /** Ends the faults and returns the core. The other nodes are crashed or cut off from the core. */
+  /**
+   * Ends the faults, and picks and returns a set of nodes that includes a majority (the "core").
+   * The other nodes are crashed or cut off from that set.
+   */
   async #heal(): Promise<ReadonlySet<NodeId>> {
     const { world } = this;
     heal(world);
@@ -230,8 +241,8 @@ class Run<Result> {
 
   /**
    * Waits until no membership request is open and no leader is about to promote a learner. The
-   * nodes are cut off from each other meanwhile, so that requests time out and leaders step down. A
-   * change after the core is chosen could leave the core without a majority.
+   * nodes are cut off from each other meanwhile, so that requests time out and leaders step down.
+   * Otherwise a later change could take the majority away from the nodes that `drawCore` picks.
    */
   async #endChanges(): Promise<void> {
     const { world } = this;
@@ -246,7 +257,10 @@ class Run<Result> {
     end();
   }
 
-  /** Waits for one leader, a new write and read at each member of the core, and equal logs. */
+  /**
+   * Waits until the nodes in `core` have one leader, each serve a new write and read, and have
+   * equal logs.
+   */
   async #converge(core: ReadonlySet<NodeId>): Promise<void> {
     const { world } = this;
     const limitMs = 5_000 + 20 * this.#plan.timing.electionTimeoutMsMax;
@@ -310,7 +324,7 @@ class Run<Result> {
     isOver = true;
   }
 
-  /** Returns the nodes of the core that its leader lists as members; none if there is no leader. */
+  /** Returns the nodes in `core` that their leader lists as members; none if they have no leader. */
   #coreMembers(core: ReadonlySet<NodeId>): NodeId[] {
     const [leader] = this.world.leaders().filter(({ id }) => core.has(id));
     const members = leader === undefined ? [] : this.world.node(leader.id).configuration!.members;
@@ -381,12 +395,15 @@ function failedIds({ nodes }: World): NodeId[] {
     .map(({ id }) => id);
 }
 
-/** The bytes of a node's state. */
+/** Returns a node's state, serialized as for a snapshot. */
 function stateOf(world: World, id: NodeId): Uint8Array {
   return concatBytes([...world.node(id).capture()?.slices ?? []]);
 }
 
-/** Returns the rule that a node has broken if it halts with this error and no fault explains it. */
+/**
+ * Returns the name of the invariant to report when a node halts with this error, and no fault
+ * explains it.
+ */
 function ruleOf(error: unknown): string {
   if (error instanceof LogSetBackError) return "the commit index stays inside the log";
   return error instanceof StateDivergedError

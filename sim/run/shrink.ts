@@ -6,11 +6,11 @@ import type { PlanLimits } from "./plan.ts";
 import { planOf } from "./plan.ts";
 import { type RunOptions, runSeed, type SeedReport } from "./run.ts";
 
-/** A run that still fails. */
+/** A failing run that was reduced to fewer faults or a shorter fault phase, and still fails. */
 export interface Shrunk {
   /** The fault classes that were disabled, and the limit on the fault phase. */
   readonly limits: PlanLimits;
-  /** Result of the smaller run. */
+  /** The report of the reduced run. */
   readonly report: SeedReport;
 }
 
@@ -35,7 +35,10 @@ export function shrinkRun<Result>(
   return shrink(simulator, { report, limits: limitsOf(options) }, onAttempt);
 }
 
-/** A simulator whose plans can be limited. */
+/**
+ * A simulator that can repeat a seed with fewer faults or a shorter fault phase, as `shrink`
+ * requires.
+ */
 export interface Shrinkable {
   /** Returns the fault classes of a run, and the duration of its fault phase. */
   planOf(

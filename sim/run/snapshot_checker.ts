@@ -11,7 +11,10 @@ import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { Violation, WorkloadKind } from "./workload.ts";
 
-/** Loads the snapshots of one run. */
+/**
+ * Checks that every snapshot written during a run loads, and restores the state of which it was
+ * taken.
+ */
 export class SnapshotChecker<Result> {
   /**
    * The first violation. It is not thrown, because the node would take that for a failure of its

@@ -11,15 +11,15 @@ import type { Marks } from "../observe/marks.ts";
 export interface Violation {
   /** The rule in positive form, with its number if it has one: "I23 strict serializability". */
   readonly invariant: string;
-  /** Evidence, for a person to follow. */
+  /** The details of the violation, as text for a person. */
   readonly evidence: string;
-  /** A page that visualizes the violation, if there is one. */
+  /** An HTML page that visualizes the violation, if there is one. */
   readonly page?: string;
 }
 
 /** Options of a workload. */
 export interface WorkloadOptions<Result> {
-  /** The cluster that its clients use. */
+  /** The simulated cluster to which the workload's clients send their requests. */
   readonly world: Cluster<Result>;
   /** A random generator for the workload alone. */
   readonly random: Random;
@@ -31,7 +31,7 @@ export interface WorkloadOptions<Result> {
   readonly isTight?: boolean;
 }
 
-/** The clients of one run. */
+/** The simulated clients of one run, and the check of the responses that they received. */
 export interface Workload {
   /** Starts the clients. It is called once, before the first fault. */
   begin(): void;
@@ -46,7 +46,7 @@ export interface Workload {
   settle(): void;
   /** The number of requests that have not ended. It must be 0 once all deadlines have passed. */
   readonly openCount: number;
-  /** The number of answered requests. A run that answers hardly any has tested little. */
+  /** The number of requests that got a response. A run with hardly any has tested little. */
   readonly answeredCount: number;
   /**
    * Checks the history of the clients, and returns the violations. The run calls it once every
@@ -60,7 +60,7 @@ export interface Workload {
 
 /** Makes the state machines and the clients of a run. */
 export interface WorkloadKind<Result> {
-  /** Its name, for messages. */
+  /** The name of the workload, for messages. */
   readonly name: string;
   /**
    * The coverage marks that a batch of seeds must reach with this workload, beside `WORLD_MARKS`.

@@ -28,9 +28,9 @@ import {
 import type { SimulatedDisk } from "./disk.ts";
 
 /**
- * Records in the ledger the entries and snapshots that a start has found damaged. It also restores
- * entries that the ledger lists as lost but the start has found intact, since a batch of repairs
- * may have reached the disk before the crash.
+ * Marks in `ledger`, the simulator's record of the durable state, the entries and snapshots that
+ * the store found corrupt at a start. It also restores entries that `ledger` lists as lost but the
+ * store found intact, since a batch of repairs may have reached the disk before the crash.
  */
 export function noteDamage(ledger: SimulatedDisk, recovered: DurableState): void {
   const { entries } = recovered;
@@ -43,9 +43,10 @@ export function noteDamage(ledger: SimulatedDisk, recovered: DurableState): void
 }
 
 /**
- * Checks the record of the last applied entry that a start has found, and copies it to the ledger.
+ * Checks the position of the last applied entry that the store found on disk at a start, and copies
+ * it to `ledger`, the simulator's record of the durable state.
  *
- * @throws {InvariantViolation} if it is older than one that was durable
+ * @throws {InvariantViolation} if it is older than a position that was reported as durable
  */
 export function checkLastApplied(ledger: SimulatedDisk, found: LogPosition | null): void {
   const durable = ledger.durableApplied;
@@ -64,16 +65,18 @@ export interface InFlightWrites {
   readonly writing: PersistBatch | null;
   /** The snapshot that was being installed. */
   readonly installing: SnapshotMeta | null;
-  /** Whether bits have flipped since the last start. */
+  /** Whether a fault has flipped bits in the node's files since its last start. */
   readonly isDamaged: boolean;
 }
 
 /**
- * Compares the recovered state with the ledger. If the snapshot in flight was installed, the ledger
- * adopts it.
+ * Compares the state that the store recovered at a start with `ledger`, the simulator's record of
+ * what was durable. If the snapshot that was being installed has reached the disk, `ledger` adopts
+ * it.
  *
- * @returns The batch in flight, if it has reached the disk
- * @throws {InvariantViolation} if durable state is missing, or unwritten state is there
+ * @returns The batch that was being written, if it has reached the disk
+ * @throws {InvariantViolation} if durable state is missing, or state is there that was never
+ * written
  */
 export function checkRecovered(
   ledger: SimulatedDisk,
@@ -109,8 +112,8 @@ function isSnapshotOf({ snapshot }: DurableState, meta: SnapshotMeta): boolean {
 }
 
 /**
- * Whether the snapshot was installed and then destroyed by damage. The log then begins right after
- * the snapshot's last entry.
+ * Whether the snapshot was installed and then destroyed by corruption. The log then begins right
+ * after the snapshot's last entry.
  */
 function hasLostStateAt(recovered: DurableState, { last }: SnapshotMeta): boolean {
   const { base } = recovered;

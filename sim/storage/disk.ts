@@ -42,7 +42,7 @@ export class SimulatedDisk {
     return this.#hardState;
   }
 
-  /** The last durable entry, or the last that a snapshot covers. */
+  /** The index of the last durable entry. If the log is empty, the last index that was compacted. */
   get lastIndex(): LogIndex {
     return (this.#base.index + this.#entries.length) as LogIndex;
   }
@@ -53,7 +53,7 @@ export class SimulatedDisk {
     return this.#entries[index - this.#base.index - 1]?.term ?? null;
   }
 
-  /** The last compacted entry; 0 if there is none. */
+  /** The index of the last entry that was removed by log compaction; 0 if there is none. */
   get baseIndex(): LogIndex {
     return this.#base.index;
   }
@@ -71,7 +71,7 @@ export class SimulatedDisk {
     return index < this.#base.index;
   }
 
-  /** Whether the entry at `index` was lost to damage. */
+  /** Whether the content of the entry at `index` was lost to disk corruption. */
   isLost(index: LogIndex): boolean {
     return this.#entries[index - this.#base.index - 1]?.kind === "lost";
   }
@@ -79,12 +79,12 @@ export class SimulatedDisk {
   /** The node's record on disk of the last entry that it applied, or null. */
   lastApplied: LogPosition | null = null;
   /**
-   * The newest such record that storage has reported as durable. A start may find a newer record
-   * that was written but not yet synced.
+   * The newest value of `lastApplied` that storage has reported as durable. At a start, the node
+   * may find a newer value that was written but not yet synced.
    */
   durableApplied: LogPosition | null = null;
 
-  /** Whether damage has destroyed every snapshot from which the log could be replayed. */
+  /** Whether disk corruption has destroyed every snapshot from which the log could be replayed. */
   isStateLost = false;
 
   /**
@@ -94,7 +94,7 @@ export class SimulatedDisk {
     return this.lastIndex < this.#heldIndex;
   }
 
-  /** Whether no entry or snapshot is missing because of damage or a rollback. */
+  /** Whether no entry or snapshot is missing because of disk corruption or a rollback. */
   get isWhole(): boolean {
     return !this.isStateLost && !this.isSetBack &&
       this.#entries.every(({ kind }) => kind !== "lost");
@@ -143,8 +143,9 @@ export class SimulatedDisk {
   }
 
   /**
-   * Takes back compacted entries that a start has found in the files. The production store deletes
-   * only whole segments, so its log can begin earlier than this one.
+   * Restores entries that this record had compacted, but that the store found in its files at a
+   * start. The production store deletes only whole segments, so its log can begin earlier than this
+   * one.
    */
   regain({ base, entries }: DurableState): void {
     if (base.index >= this.#base.index) return;
@@ -152,7 +153,10 @@ export class SimulatedDisk {
     this.#base = base;
   }
 
-  /** Damages a durable entry: its content is lost, its term is known from its neighbours. */
+  /**
+   * Corrupts the entry at `index`: its content is lost, but its term stays known. Throws a
+   * `RangeError` if the log has no such entry.
+   */
   lose(index: LogIndex): void {
     const entry = this.#entries[index - this.#base.index - 1];
     if (entry === undefined) throw new RangeError(`Cannot lose entry ${index}: It is not there`);
@@ -167,7 +171,7 @@ export class SimulatedDisk {
     this.isStateLost = true;
   }
 
-  /** Puts back an entry that was lost to damage. Does nothing if the entry is not lost. */
+  /** Puts back an entry that was lost to corruption. Does nothing if the entry is not lost. */
   restore(entry: StoredEntry): void {
     if (this.isLost(entry.index)) this.#entries[entry.index - this.#base.index - 1] = entry;
   }
@@ -217,7 +221,10 @@ export class SimulatedDisk {
     return meta;
   }
 
-  /** A slice of a kept snapshot, or null if it is gone. */
+  /**
+   * Returns up to `bytesMax` bytes from `offset` of the snapshot whose last entry is `index`.
+   * Returns null if the disk no longer has that snapshot.
+   */
   readSnapshot(
     index: LogIndex,
     offset: number,
@@ -284,7 +291,10 @@ export class SimulatedDisk {
   }
 }
 
-/** FNV-1a: enough to detect damage where no attacker forges bytes. */
+/**
+ * Hashes the bytes with FNV-1a, which is enough to detect corruption where no attacker forges
+ * bytes.
+ */
 function digestOf(bytes: Uint8Array): string {
   let hash = 0x811c9dc5;
   for (let at = 0; at < bytes.length; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);

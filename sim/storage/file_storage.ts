@@ -36,9 +36,11 @@ import type { ModelStorageOptions } from "./model_storage.ts";
 
 /** Options of a file storage. */
 export interface FileStorageOptions extends ModelStorageOptions {
-  /** Node to which it belongs. */
+  /** The id of the node that owns the storage. */
   readonly id: NodeId;
-  /** Durable state, kept beside the files and compared with them at each start. */
+  /**
+   * The simulator's own record of the durable state. The files are compared with it at each start.
+   */
   readonly ledger: SimulatedDisk;
   /** Size at which a log segment is closed. */
   readonly segmentBytesMax: number;
@@ -54,9 +56,12 @@ const RESERVE_BYTES = 2_000;
 
 const PATH = "data";
 
-/** The production store in virtual time. */
+/** Storage for a simulated node that runs the production log and snapshot code on in-memory files. */
 export class FileStorage implements NodeStorage {
-  /** The disk, for faults that damage or fill it. */
+  /**
+   * The in-memory file system that holds the node's files. Faults use it to corrupt or fill the
+   * disk.
+   */
   readonly vfs: MemoryVfs = new MemoryVfs();
   /** Direct access to the store's files, which bypasses the store. */
   readonly files: StoredFiles = new StoredFiles(this.vfs, PATH);
@@ -70,7 +75,7 @@ export class FileStorage implements NodeStorage {
   /** The batch and the snapshot that are being written. Each may or may not survive a crash. */
   #writing: PersistBatch | null = null;
   #installing: SnapshotMeta | null = null;
-  /** Whether bits have flipped since the last start. */
+  /** Whether a fault has flipped bits in the node's files since its last start. */
   #isDamaged = false;
   /**
    * The tails of two queues, each of which runs one call at a time. The first orders the calls that
@@ -80,13 +85,14 @@ export class FileStorage implements NodeStorage {
   #chunks: Promise<void> = Promise.resolve();
   /**
    * The length of each segment before the last finished batch. That batch proves these bytes to
-   * have been durable, so the store must recognize damage to them as corruption.
+   * have been durable, so the store must report a change to them as corruption, not as a torn
+   * write.
    */
   #provenBytes: ReadonlyMap<string, number> = new Map();
   /** Operations that wait while the disk hangs; null while it works. */
   #stuck: (() => void)[] | null = null;
 
-  /** Begins with an empty disk. */
+  /** Creates a storage with an empty file system. */
   constructor(options: FileStorageOptions) {
     this.#options = options;
     this.vfs.beforeOperation = (operation) => {
@@ -121,7 +127,7 @@ export class FileStorage implements NodeStorage {
         vfs: virtualVfs(this.vfs, (kind) => this.#wait(kind)),
         pause: () => Promise.resolve(),
       };
-      // A real node exits on a full disk and is restarted. Retrying here plays that restart.
+      // A real node exits on a full disk and is restarted. The retry here simulates that restart.
       const store = await this.#withRoom(() => openStore(PATH, options));
       const { recovered } = store;
       const unsynced = await this.files.unsyncedLog();
@@ -294,7 +300,7 @@ export class FileStorage implements NodeStorage {
     );
   }
 
-  /** Frees the disk's space and stops injecting errors. Damaged data stays damaged. */
+  /** Removes the limit on the disk's size and stops injecting errors. Corrupt data stays corrupt. */
   repair(): void {
     this.beforeOperation = () => {};
     this.vfs.capacityBytes = Number.POSITIVE_INFINITY;
@@ -304,7 +310,7 @@ export class FileStorage implements NodeStorage {
    * Flips a random bit in the log or a snapshot, but not in the last batch. Call it while the node
    * is down.
    *
-   * @returns The position of the bit, or null if there is nothing to damage
+   * @returns The position of the bit, or null if there is nothing to corrupt
    */
   flipBit(random: Random): BitFlip | null {
     const place = this.files.flipBit(random, this.#provenBytes);
@@ -320,8 +326,8 @@ export class FileStorage implements NodeStorage {
   /**
    * Starts an asynchronous call of the store in one event, and calls `done` in a later event. The
    * node can therefore crash before the call, during it, or before it learns the result. If the
-   * call fails, `events.onFailed` gets the error. If `done` throws, the caller that steps the queue
-   * does.
+   * call fails, `events.onFailed` gets the error. An error thrown by `done` reaches the caller of
+   * `EventQueue.step`.
    */
   #begin<T>(call: () => Promise<T>, done: (value: T) => void): void {
     const { queue, events } = this.#options;

@@ -27,11 +27,11 @@ export interface ModelStorageOptions {
   readonly random: Random;
   /** Returns the duration of the next sync, in milliseconds. */
   readonly syncMs: () => number;
-  /** Receives the events of the disk. */
+  /** The callbacks through which the storage reports durable batches, a full disk and failures. */
   readonly events: StorageEvents;
 }
 
-/** A disk that obeys the store's contract in virtual time. */
+/** A fast model of a node's storage, without files. Its operations take virtual time. */
 export class ModelStorage implements NodeStorage {
   readonly #options: ModelStorageOptions;
   #life = 0;

@@ -43,7 +43,7 @@ export interface NodeStorage {
    */
   open(restorer: () => StateRestorer, done: (recovered: DurableState) => void): void;
 
-  /** Makes a batch durable. */
+  /** Writes a batch of term, vote and log entries, and calls `done` once the batch is durable. */
   append(batch: PersistBatch, done: () => void): void;
 
   /** Records the last applied entry on disk, and in the node's `SimulatedDisk`. */
@@ -68,7 +68,7 @@ export interface NodeStorage {
   stage(chunk: SnapshotChunk, done: (nextOffsetBytes: number) => void): void;
 
   /**
-   * Installs the received snapshot, and feeds it to `restorer`. If the snapshot is damaged, the
+   * Installs the received snapshot, and feeds it to `restorer`. If the snapshot is corrupt, the
    * storage does neither, and `done` gets false.
    */
   install(meta: SnapshotMeta, restorer: StateRestorer, done: (isSound: boolean) => void): void;
@@ -79,6 +79,6 @@ export interface NodeStorage {
   /** Makes the disk hang: operations do not finish until `mend` is called or the node crashes. */
   hang(): void;
 
-  /** Ends a hang. The operations that were waiting continue. */
+  /** Ends a disk hang that `hang` began. The operations that were waiting continue. */
   mend(): void;
 }

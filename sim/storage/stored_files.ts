@@ -10,9 +10,9 @@ import type { MemoryVfs } from "@raftkv/storage/memory";
 
 /** Position of a flipped bit. */
 export interface BitFlip {
-  /** The name of the file. */
+  /** The name of the file in which the bit was flipped. */
   readonly name: string;
-  /** The offset of the byte in that file. */
+  /** The offset in the file of the byte that holds the flipped bit. */
   readonly offsetBytes: number;
 }
 
@@ -24,12 +24,16 @@ const SUFFIXES = { log: ".log", snapshot: ".bin" } as const;
  */
 const COMMIT_BYTES_MAX = 64;
 
-/** Files of a data directory. */
+/**
+ * Inspects, copies and corrupts the files in a simulated node's data directory, bypassing the
+ * store.
+ */
 export class StoredFiles {
   readonly #vfs: MemoryVfs;
   readonly #path: string;
   /**
-   * The start of the blank space, for each segment with a bit flipped there since the last start.
+   * For each log segment in whose preallocated (blank) space a bit was flipped since the last
+   * start: the offset at which that space begins.
    */
   readonly #blankFrom = new Map<string, number>();
 
@@ -39,7 +43,10 @@ export class StoredFiles {
     this.#path = path;
   }
 
-  /** The length of each segment without its blank space. A bit flipped in that space is ignored. */
+  /**
+   * The length of each log segment, without the preallocated zeros at its end. A bit that was
+   * flipped among those zeros does not add to the length.
+   */
   get segmentBytes(): ReadonlyMap<string, number> {
     const sizes = this.#named("log").map((name) => {
       const writtenBytes = this.#vfs.writtenBytes(this.#path, name);
@@ -49,8 +56,8 @@ export class StoredFiles {
   }
 
   /**
-   * Forgets the bits flipped in blank space. Call it once the store has opened the directory,
-   * because the store then cuts off whatever follows its last batch.
+   * Forgets the bits that `flipBlankBit` has flipped. Call it once the store has opened the
+   * directory, because the store then cuts off whatever follows its last batch.
    */
   onOpened(): void {
     this.#blankFrom.clear();
@@ -89,11 +96,11 @@ export class StoredFiles {
 
   /**
    * Flips a random bit in a segment or a snapshot. It spares the last batch, because the store
-   * cannot tell damage there from a torn write that was never acknowledged (storage/FORMAT.md).
+   * cannot tell corruption there from a torn write that was never acknowledged (storage/FORMAT.md).
    *
    * @param provenBytes The length of each segment before the last batch. Only these bytes of a
-   *   segment are candidates.
-   * @returns The position of the bit, or null if there is nothing to damage
+   * segment are candidates.
+   * @returns The position of the bit, or null if there is nothing to corrupt
    */
   flipBit(random: Random, provenBytes: ReadonlyMap<string, number>): BitFlip | null {
     const segments = this.#named("log").map((name) => {
@@ -107,7 +114,7 @@ export class StoredFiles {
   }
 
   /**
-   * Flips a random bit in the blank space of a segment, which holds no data.
+   * Flips a random bit in the blank space of a log segment: the preallocated zeros after its data.
    *
    * @returns The position of the bit, or null if there is no blank space
    */

@@ -5,7 +5,10 @@
 import type { Directory, File, Vfs } from "@raftkv/storage";
 import type { MemoryVfs } from "@raftkv/storage/memory";
 
-/** Resolves when the disk gets to an operation of this kind. Never resolves if the node crashes. */
+/**
+ * Simulates the latency of a disk operation: resolves when an operation of this kind may take
+ * effect. Never resolves if the node crashes first.
+ */
 export type DiskWait = (kind: "read" | "change" | "sync") => Promise<void>;
 
 /**

@@ -20,7 +20,10 @@ import { denoKey, keyOf, leasedKey } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 import { KEY_COST_BYTES } from "./sizes.ts";
 
-/** The longest key of a mutation, which leaves room for a versionstamp. */
+/**
+ * The longest key of a mutation. It leaves space for the versionstamp that may be appended to the
+ * key.
+ */
 const KEY_BYTES_MAX = STORED_KEY_BYTES_MAX - 32;
 
 /**

@@ -55,19 +55,17 @@ export interface ClientRequest {
   readonly caller?: Caller;
   /**
    * Whether the request deliberately reuses the session number or idempotency key of an earlier
-   * one. If the store refuses it or repeats the earlier response, it ends without an answer. The
-   * model store checks that response when it applies the log.
+   * one. If the store refuses it or repeats the earlier response, the history records no response
+   * for it. The model store checks that response when it applies the log.
    */
   readonly isCopy?: boolean;
-  /** The proof of leadership that a linearizable read demands. Default: a quorum. */
+  /** How the leader must confirm its leadership for a linearizable read. Default: by a quorum. */
   readonly mode?: ReadMode;
   /** Called once at the end, with the response or null, and with the id of the operation. */
   readonly onEnd?: (answer: KvAnswer | null, operation: number) => void;
 }
 
-/** Options of the requests. */
 export interface ClientRequestsOptions {
-  /** The cluster. */
   readonly world: Cluster<CommandResult>;
   /** The workload's random generator, which the cluster and the faults do not use. */
   readonly random: Random;
@@ -102,7 +100,6 @@ export class ClientRequests {
   readonly #options: ClientRequestsOptions;
   #isSettling = false;
 
-  /** Creates an instance without open requests. */
   constructor(options: ClientRequestsOptions) {
     this.#options = options;
   }
@@ -212,7 +209,7 @@ export class ClientRequests {
     this.#end(call, answer === null || proof === undefined ? answer : { ...answer, proof });
   }
 
-  /** Takes the end of one attempt of a write, and either ends the request or retries it. */
+  /** Handles the outcome of one attempt of a write: ends the request, or retries it. */
   #onWriteEnd(call: PendingRequest, end: RequestEnd<CommandResult>): void {
     const { marks } = this.#options;
     if (end.kind === "applied") {

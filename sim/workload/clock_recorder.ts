@@ -26,7 +26,6 @@ export class ClockRecorder implements Partial<SimulationObserver>, SystemClocks 
   /** The first and the last true time at which a leader used each configuration. */
   readonly #used = new Map<Configuration, { readonly fromMs: number; toMs: number }>();
 
-  /** Creates a recorder that has observed nothing yet. */
   constructor(world: Cluster<CommandResult>) {
     this.#world = world;
   }

@@ -23,7 +23,10 @@ const OPERATIONS: Readonly<Record<Operation["kind"], true>> = {
   commit: true,
 };
 
-/** The runs that can reach each reason for a refusal: any run, only a heavy run, or none. */
+/**
+ * For each reason to refuse a command, the runs in which it can occur: any run, only a run with
+ * large requests (`heavy`), or none.
+ */
 const REFUSALS: Readonly<Record<RefusalReason, "any" | "heavy" | "none">> = {
   session_expired: "any",
   idempotency_key_reused: "any",
@@ -51,7 +54,7 @@ const LONGEST_KEY = "the longest key was stored";
 const LARGEST_VALUE = "the largest value was stored";
 
 /**
- * The marks that any run can reach: the kinds of commands and of their parts, and most refusals.
+ * The coverage marks that any run can reach: each kind of command and operation, and most refusals.
  */
 export const COMMAND_MARKS: readonly string[] = [
   ...Object.keys(ACTIONS).filter((kind) => kind !== "read").map((kind) => applied(kind)),
@@ -62,10 +65,13 @@ export const COMMAND_MARKS: readonly string[] = [
   ...refusalsOf("any"),
 ];
 
-/** The marks that only heavy runs reach. */
+/**
+ * The coverage marks that only runs with large requests reach, because they concern the size
+ * limits.
+ */
 export const LIMIT_MARKS: readonly string[] = [LONGEST_KEY, LARGEST_VALUE, ...refusalsOf("heavy")];
 
-/** Returns the marks that an entry reaches. */
+/** Returns the coverage marks that a log entry reaches, by its command and its result. */
 export function marksOf({ command, result }: JournalEntry): readonly string[] {
   if (result.kind === "refused") return [refused(result.reason)];
   if (result.kind === "committed" && !result.succeeded) return [];

@@ -23,11 +23,11 @@ import {
 } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 
-/** Something that a client does. */
+/** One kind of action that a simulated client can take, such as reading a key. */
 export interface Action {
   /** The action's probability, relative to the weights of the other actions. */
   readonly weight: number;
-  /** Sends the requests. */
+  /** Performs the action: makes `client` send the requests. */
   readonly happen: (client: KvClient) => void;
 }
 
@@ -97,8 +97,9 @@ export function actionsWithout(kinds: readonly KvRequest["kind"][]): readonly Ac
 }
 
 /**
- * Returns the actions with a random fifth of them ten times as likely. A heavy run, which has a
- * limited budget for large requests (`sizes.ts`), then concentrates that budget on a few actions.
+ * Returns the actions with a random fifth of them ten times as likely. A run with large requests
+ * has a limited budget of bytes (`sizes.ts`), and can then concentrate that budget on a few
+ * actions.
  */
 export function withFavourites(actions: readonly Action[], random: Random): readonly Action[] {
   return actions.map((action) =>

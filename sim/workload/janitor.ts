@@ -8,9 +8,9 @@ import { ACCOUNTS, EVERYTHING, under } from "./keyspace.ts";
 const JANITOR_INTERVAL_MS = 3_000;
 
 /**
- * The ranges that the janitor deletes. One value can exceed the quota, so they must include every
- * key that can keep a large value. They exclude the keys that other checks rely on: accounts and
- * counters, which are small, and locks, which expire.
+ * The key ranges that are deleted to free memory when the store is nearly full. One value can
+ * exceed the quota, so they must include every key that can keep a large value. They exclude the
+ * keys that other checks rely on: accounts and counters, which are small, and locks, which expire.
  */
 export const DISPENSABLE: readonly KeyRange[] = [
   { start: EVERYTHING.start, end: ACCOUNTS.start },
@@ -18,8 +18,8 @@ export const DISPENSABLE: readonly KeyRange[] = [
 ];
 
 /**
- * Starts the janitor, a client that deletes data whenever the leader's store is nearly full. It
- * stops when the requests settle. The store must accept writes again by itself after such a
+ * Starts a client that deletes data whenever the leader's store is nearly at its quota. It stops
+ * once `requests.settle` was called. The store must accept writes again by itself after such a
  * deletion, or the run fails for serving no write (I38).
  */
 export function startJanitor(world: Cluster<CommandResult>, requests: ClientRequests): void {

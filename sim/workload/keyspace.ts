@@ -11,21 +11,24 @@ export function keyOf(text: string): Key {
   return text as Key;
 }
 
-/** The range of one key. */
+/** Returns the range that contains only `key`. */
 export function only(key: Key): KeyRange {
   return { start: key, end: keyAfter(key) };
 }
 
-/** The range of the keys that begin with a text. */
+/** Returns the range of the keys that begin with `prefix`. */
 export function under(prefix: string): KeyRange {
   const start = keyOf(prefix);
   return { start, end: prefixEnd(start) };
 }
 
-/** All keys. */
+/** The range that contains all keys. */
 export const EVERYTHING: KeyRange = { start: keyOf(""), end: null };
 
-/** The accounts between which clients transfer amounts. Their sum must stay 0. */
+/**
+ * The range of the keys that act as bank accounts. Clients transfer amounts between them, so their
+ * sum must stay 0.
+ */
 export const ACCOUNTS: KeyRange = under("bank/");
 
 /** Returns a general-purpose key: one of 3 hot keys, or less often one of 30 cold keys. */

@@ -36,11 +36,13 @@ export interface SharedState {
   readonly leases: number[];
   /** The credentials of the tokens that were created. Some of them may no longer be valid. */
   readonly credentials: string[];
-  /** The last committed request that is safe to repeat, by its session or its idempotency key. */
+  /**
+   * The last committed request that is safe to send again, because it has a session number or an
+   * idempotency key.
+   */
   lastNamed: Command | null;
 }
 
-/** Options of a client. */
 export interface KvClientOptions {
   readonly name: string;
   /** The node to which the client sends most requests first. */
@@ -51,7 +53,7 @@ export interface KvClientOptions {
   readonly marks: Marks;
   /** Delivers and retries the client's requests. */
   readonly requests: ClientRequests;
-  /** The knowledge that all clients share. */
+  /** What the clients of the run have learned from responses, such as revisions and lease ids. */
   readonly hearsay: SharedState;
   /** Draws the sizes of keys, values and requests. */
   readonly sizes: Sizes;
@@ -61,14 +63,17 @@ export interface KvClientOptions {
   readonly dateMs: () => number;
 }
 
-/** A client with its session, its locks and what it has seen of keys. */
+/**
+ * A simulated client of the key-value store, with its session, its locks and the key revisions it
+ * has seen.
+ */
 export class KvClient {
   readonly name: string;
   /** The random generator for the client's choices. */
   readonly random: Random;
   /** Counts coverage marks. */
   readonly marks: Marks;
-  /** The knowledge that all clients share. */
+  /** What the clients of the run have learned from responses, such as revisions and lease ids. */
   readonly hearsay: SharedState;
   /** Draws the sizes of keys, values and requests. */
   readonly sizes: Sizes;
@@ -105,7 +110,7 @@ export class KvClient {
     return choices[Math.floor(this.random() * choices.length)] as T;
   }
 
-  /** Returns a text that no client has used. */
+  /** Returns a string that is unique among all clients of the run. */
   uniqueName(): string {
     return `${this.name}.${++this.#names}`;
   }
@@ -180,7 +185,10 @@ export class KvClient {
     this.ask(this.#named({ kind: "atomic_write", ...request }));
   }
 
-  /** Sends the last repeatable request of any client again, with a newly drawn caller. */
+  /**
+   * Sends the most recent request with a session number or idempotency key again, whichever client
+   * sent it first. The copy gets a new random caller.
+   */
   sendCopy(): void {
     const { lastNamed } = this.hearsay;
     // Without callers, the copy would have the same bytes as the original, and the log recorder
@@ -202,7 +210,9 @@ export class KvClient {
     });
   }
 
-  /** Requests a session, within which a write takes effect once. */
+  /**
+   * Opens a client session, which lets the store recognize retries and apply each write only once.
+   */
   openSession(): void {
     this.ask({ kind: "open_session" }, {
       onEnd: (answer) => {

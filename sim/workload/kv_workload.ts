@@ -233,8 +233,9 @@ class KvWorkload implements Workload {
   }
 
   /**
-   * Returns the true times for the check of leases. A lease may end early only if the clock that
-   * stamps entries has jumped. A wrong system clock is no excuse.
+   * Returns the simulator's true times for the check of leases. A lease may end early only if a
+   * wall clock, which timestamps the log entries, has jumped. A wrong system clock does not allow
+   * that.
    */
   #trueTime(): TrueTime {
     return {

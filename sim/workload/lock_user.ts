@@ -46,7 +46,6 @@ export class LockUser {
   #held: { readonly lock: Key; readonly token: number; readonly lease: number } | null = null;
   #isTaking = false;
 
-  /** Creates an instance that holds no lock. */
   constructor(client: LockClient) {
     this.#client = client;
   }

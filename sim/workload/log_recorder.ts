@@ -30,7 +30,7 @@ export class LogRecorder implements Partial<SimulationObserver> {
   readonly #askers = new Map<string, number[]>();
   readonly #own: ReadonlySet<string>;
   readonly #world: Cluster<CommandResult>;
-  /** The audit record of the entry that a node is applying. */
+  /** The audit record of the entry that a node is applying at the moment. */
   #audit: AuditRecord | null = null;
 
   /**
@@ -44,7 +44,7 @@ export class LogRecorder implements Partial<SimulationObserver> {
   }
 
   /**
-   * Notes that an operation's payload is about to be proposed, for the first time or as a retry.
+   * Records that an operation's payload is about to be proposed, for the first time or as a retry.
    */
   onAsked(operation: number, payload: Uint8Array): void {
     const text = textOf(payload);
@@ -88,9 +88,10 @@ export class LogRecorder implements Partial<SimulationObserver> {
   }
 
   /**
-   * Returns the operation for an entry whose index is in no response, or `NOBODY` if no operation
-   * sent that payload. Several operations may have sent the same bytes. They differ only in their
-   * times, so the earliest one that has no entry yet is chosen, preferably one of unknown outcome.
+   * Finds the operation that requested a log entry for which no client got a response. Returns
+   * `NOBODY` if no operation sent that payload. Several operations may have sent the same bytes.
+   * They differ only in their times, so the earliest one that has no entry yet is chosen,
+   * preferably one of unknown outcome.
    */
   #askerOf(
     text: string,

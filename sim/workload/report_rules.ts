@@ -28,18 +28,20 @@ import type { SimulationObserver } from "../observe/observer.ts";
 /** The coverage mark for an upgrade of the state from version 2 in the middle of a run. */
 export const UPGRADE_MARK = "a store with tokens or Deno KV was upgraded";
 
-/** Checks each entry at the first node that applies it. */
+/**
+ * Checks the rules about state versions (I53) and quotas (I54) when the first node applies an
+ * entry.
+ */
 export class ReportRules implements Partial<SimulationObserver> {
   readonly #world: Cluster<CommandResult>;
   readonly #marks: Marks;
   /** The quota of the leader of each term. */
   readonly #quotas = new Map<number, number>();
-  /** The store's figures after the last checked entry. */
+  /** The store's version, size and quota after the last checked entry. */
   #last = { index: 0, term: 0, version: 0, keys: 0, recordBytes: 0, quotaBytes: Infinity };
   /** The largest quota that the state has had in the term of the last entry. */
   #termQuotaBytes = Infinity;
 
-  /** Creates a checker that has observed nothing yet. */
   constructor(world: Cluster<CommandResult>, marks: Marks) {
     this.#world = world;
     this.#marks = marks;
@@ -64,7 +66,8 @@ export class ReportRules implements Partial<SimulationObserver> {
       before.quotaBytes,
       term > before.term ? 0 : this.#termQuotaBytes,
     );
-    // A leader without a quota of its own may admit commands before it has applied those of others.
+    // A leader without a quota of its own may admit commands before it has applied the entry that
+    // records the other members' quotas.
     const ownBytes = this.#quotas.get(term) ?? Infinity;
     const limitBytes = ownBytes === Infinity ? ownBytes : Math.min(ownBytes, this.#termQuotaBytes);
     invariant(

@@ -9,26 +9,38 @@
 import type { Random } from "@raftkv/core";
 import { logUniform } from "../clock/chance.ts";
 
-/** The budget of a heavy run, in bytes of requests and responses. */
+/**
+ * The total bytes of requests and responses that a run with large requests may use before it falls
+ * back to small sizes.
+ */
 export const HEAVY_BYTES = 10 << 20;
 
-/** The bytes that a request with many keys spends from the budget for each key, beyond its size. */
+/**
+ * The extra bytes that each key of a request with many keys takes from the budget for large
+ * requests.
+ */
 export const KEY_COST_BYTES = 1_500;
 
-/** The source of sizes for one run, with the run's remaining budget. */
+/** Draws random sizes for keys, values and requests, and tracks the run's budget for large ones. */
 export class Sizes {
   readonly #random: Random;
-  /** For each limit used so far, whether this run prefers sizes near that limit. */
+  /** For each size limit used so far, whether this run prefers sizes near that limit. */
   readonly #pressed = new Map<number, boolean>();
   #bytesLeft: number;
 
-  /** Creates a source that is heavy until `budgetBytes` are spent. Pass 0 for a light run. */
+  /**
+   * Sizes reach the store's limits until `budgetBytes` are spent. Pass 0 for a run with small sizes
+   * only.
+   */
   constructor(random: Random, budgetBytes: number) {
     this.#random = random;
     this.#bytesLeft = budgetBytes;
   }
 
-  /** Whether some budget is left, so that sizes still reach the limits. */
+  /**
+   * Whether some of the budget for large requests is left, so that sizes still reach the store's
+   * limits.
+   */
   get isHeavy(): boolean {
     return this.#bytesLeft > 0;
   }
@@ -39,12 +51,12 @@ export class Sizes {
   }
 
   /**
-   * Returns a size from 1 to `limit`, or to at most `light` if no budget is left. All orders of
-   * magnitude are equally likely, except that the upper bound and the size just below it are more
-   * frequent.
+   * Returns a random size from 1 to `limit`, or to at most `light` if the budget for large requests
+   * is spent. All orders of magnitude are equally likely, except that the upper bound and the size
+   * just below it are more frequent.
    *
-   * A heavy run picks half of the limits at random. Most sizes for those are above a twentieth of
-   * the limit, so that several large things occur together.
+   * A run with a budget picks half of the limits at random. Most sizes for those are above a
+   * twentieth of the limit, so that several large things occur together.
    */
   upTo(limit: number, light: number = limit): number {
     const most = this.isHeavy ? limit : Math.min(limit, light);
@@ -55,15 +67,15 @@ export class Sizes {
   }
 
   /**
-   * Returns a size for a limit that the store checks when it applies a command. In a heavy run, the
-   * size is mostly the limit itself, one less or one more.
+   * Returns a random size for a limit that the store checks when it applies a command. While the
+   * budget for large requests lasts, the size is mostly the limit itself, one less or one more.
    */
   around(limit: number, light: number): number {
     if (!this.isHeavy || this.#random() < 0.25) return this.upTo(limit, light);
     return limit - 1 + Math.floor(this.#random() * 3);
   }
 
-  /** Pads a text to a size that {@linkcode Sizes.upTo} draws. */
+  /** Pads `text` with dots to a random size that {@linkcode Sizes.upTo} draws. */
   padded(text: string, limit: number, light: number = limit): string {
     return text.padEnd(this.upTo(limit, light), ".");
   }

@@ -18,7 +18,6 @@ import type { Marks } from "../observe/marks.ts";
 import type { ClientRequests } from "./client_requests.ts";
 import { keyOf, only } from "./keyspace.ts";
 
-/** Options of a prober. */
 export interface StaleReadProberOptions {
   /** The cluster to probe. */
   readonly world: Cluster<CommandResult>;
@@ -42,7 +41,6 @@ export class StaleReadProber {
   #openCount = 0;
   #isOver = false;
 
-  /** Creates a prober that is not running yet. */
   constructor(options: StaleReadProberOptions) {
     this.#options = options;
   }
@@ -52,7 +50,7 @@ export class StaleReadProber {
     this.#lookLater();
   }
 
-  /** Sends no more requests. */
+  /** Stops the prober, so that it sends no more requests. */
   settle(): void {
     this.#isOver = true;
   }
@@ -137,7 +135,7 @@ const LOOK_MS_MEAN = 20;
 /** The probability that a probe sends a read when only one node believes that it leads. */
 const IDLE_RATE = 1 / 50;
 /**
- * The limit of open requests. It is high enough that requests stuck at an isolated node leave room
- * for requests to other nodes.
+ * The most requests that the prober keeps open. It is high enough that requests stuck at an
+ * isolated node do not block those to other nodes.
  */
 const OPEN_MAX = 24;

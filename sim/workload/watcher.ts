@@ -19,9 +19,7 @@ import type { Moment, WatchedMessage, WatchRecord } from "../history/mod.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { Marks } from "../observe/marks.ts";
 
-/** Options of a watcher. */
 export interface WatcherOptions {
-  /** The cluster. */
   readonly world: Cluster<CommandResult>;
   /** The workload's random generator, which the cluster and the faults do not use. */
   readonly random: Random;
@@ -31,7 +29,7 @@ export interface WatcherOptions {
   readonly moment: () => Moment;
 }
 
-/** The keys of a watcher, its first revision, and the time between its polls. */
+/** The keys that a watcher follows, its first revision, and the time between its polls. */
 export interface WatcherPlan extends WatchScope {
   readonly name: string;
   /** The first requested revision. */
