@@ -19,9 +19,9 @@ export class NodeClock {
   #rate = 1;
   #anchor = { trueMs: 0, ownMs: 0 };
   #wallAheadMs = 0;
-  #wasPut = false;
+  #hasWallJumped = false;
   /** Each offset from true (virtual) time that the system clock was given, and when it was given. */
-  readonly #settings = [{ sinceMs: 0, aheadMs: 0 }];
+  readonly #systemOffsets = [{ sinceMs: 0, aheadMs: 0 }];
 
   /** Creates clocks that show the true time. */
   constructor(queue: EventQueue) {
@@ -46,7 +46,7 @@ export class NodeClock {
   }
 
   get #systemAheadMs(): number {
-    return this.#settings.at(-1)!.aheadMs;
+    return this.#systemOffsets.at(-1)!.aheadMs;
   }
 
   /** Returns the current readings of the node's monotonic, wall and system clocks. */
@@ -69,25 +69,25 @@ export class NodeClock {
 
   /** Whether {@linkcode NodeClock.jumpWall} was never called. */
   get isWallRight(): boolean {
-    return !this.#wasPut;
+    return !this.#hasWallJumped;
   }
 
   /** Moves the wall clock and the system clock forward, or back if `byMs` is negative. */
   jumpWall(byMs: number): void {
-    this.#wasPut = true;
+    this.#hasWallJumped = true;
     this.#wallAheadMs += byMs;
     this.setSystem(this.#systemAheadMs + byMs);
   }
 
   /** Sets the system clock to `aheadMs` ahead of true time, or behind it if `aheadMs` is negative. */
   setSystem(aheadMs: number): void {
-    this.#settings.push({ sinceMs: this.#queue.nowMs, aheadMs });
+    this.#systemOffsets.push({ sinceMs: this.#queue.nowMs, aheadMs });
   }
 
   /** Returns the latest date that the system clock showed between two true times. */
   latestSystemMs(fromMs: number, toMs: number): number {
-    return this.#settings.reduce((latestMs, { sinceMs, aheadMs }, at) => {
-      const untilMs = Math.min(toMs, this.#settings[at + 1]?.sinceMs ?? Infinity);
+    return this.#systemOffsets.reduce((latestMs, { sinceMs, aheadMs }, at) => {
+      const untilMs = Math.min(toMs, this.#systemOffsets[at + 1]?.sinceMs ?? Infinity);
       const overlaps = untilMs >= Math.max(fromMs, sinceMs);
       return overlaps ? Math.max(latestMs, WALL_AT_START_MS + untilMs + aheadMs) : latestMs;
     }, -Infinity);

@@ -5,7 +5,7 @@
 import { invariant } from "@raftkv/core";
 
 /** The queue reports an endless loop once this many events have run without time advancing. */
-const SAME_MOMENT_MAX = 1_000_000;
+const EVENTS_PER_INSTANT_MAX = 1_000_000;
 
 interface Event {
   readonly atMs: number;
@@ -18,7 +18,7 @@ export class EventQueue {
   #heap: Event[] = [];
   #sequence = 0;
   #nowMs = 0;
-  #sameMoment = 0;
+  #eventsAtThisInstant = 0;
 
   /**
    * Whether an event has started or resumed asynchronous code. The caller of
@@ -53,8 +53,12 @@ export class EventQueue {
   step(): boolean {
     const event = this.#pop();
     if (event === undefined) return false;
-    if (event.atMs > this.#nowMs) this.#sameMoment = 0;
-    invariant(++this.#sameMoment < SAME_MOMENT_MAX, "time goes on", () => event.atMs);
+    if (event.atMs > this.#nowMs) this.#eventsAtThisInstant = 0;
+    invariant(
+      ++this.#eventsAtThisInstant < EVENTS_PER_INSTANT_MAX,
+      "time goes on",
+      () => event.atMs,
+    );
     this.#nowMs = event.atMs;
     event.run();
     this.onStep?.();

@@ -118,7 +118,7 @@ export class BaseCluster<Result> {
       timing: this.timing,
       windows,
       snapshotLogBytesMin: this.#options.snapshotLogBytesMin ?? 1024 * 1024,
-      createMachine: () => this.#watched(id, this.#options.createMachine()),
+      createMachine: () => this.#withObservers(id, this.#options.createMachine()),
       random: this.random,
       queue: this.queue,
       network: this.network,
@@ -179,7 +179,7 @@ export class BaseCluster<Result> {
     node.crash();
     this.requests.onNodeEnded(node.id);
     for (const peer of this.#all) {
-      if (peer.id !== node.id) this.#report(peer.id, "peer_down", node.id);
+      if (peer.id !== node.id) this.#notifyLinkChange(peer.id, "peer_down", node.id);
     }
   }
 
@@ -346,8 +346,8 @@ export class BaseCluster<Result> {
   }
 
   #link(a: NodeId, b: NodeId): void {
-    this.#report(a, "peer_up", b);
-    this.#report(b, "peer_up", a);
+    this.#notifyLinkChange(a, "peer_up", b);
+    this.#notifyLinkChange(b, "peer_up", a);
   }
 
   /**
@@ -355,7 +355,7 @@ export class BaseCluster<Result> {
    * takes less time, so it arrives before the `peer_up` of an immediate restart. A `peer_up` is
    * dropped if the peer crashes or restarts meanwhile.
    */
-  #report(to: NodeId, kind: "peer_up" | "peer_down", peer: NodeId): void {
+  #notifyLinkChange(to: NodeId, kind: "peer_up" | "peer_down", peer: NodeId): void {
     const { life } = this.node(peer);
     const delayMs = this.random() + (kind === "peer_up" ? 2 : 1);
     this.queue.after(delayMs, () => {
@@ -369,7 +369,7 @@ export class BaseCluster<Result> {
    * Patches a state machine so that the observers see each entry that it applies. Changing it in
    * place is safe, because every start of a node creates a new state machine.
    */
-  #watched(id: NodeId, machine: StateMachine<Result>): StateMachine<Result> {
+  #withObservers(id: NodeId, machine: StateMachine<Result>): StateMachine<Result> {
     const apply = machine.apply.bind(machine);
     machine.apply = (entry: Entry): Result => {
       this.witnesses.onApplied(id, entry);

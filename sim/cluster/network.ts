@@ -208,7 +208,7 @@ export class Network {
       if (!this.isOpen(from, to)) packet.state = "lost";
       if (packet.state === "lost") return;
       packet.state = "arrived";
-      if (isDamaged) this.#deliverDamaged({ from, to, bytes });
+      if (isDamaged) this.#deliverCorrupted({ from, to, bytes });
       else this.#deliver(from, to, bytes);
     });
   }
@@ -217,7 +217,7 @@ export class Network {
    * Wraps a message in a transport frame, flips one bit, and parses the frame, whose checksum
    * should reject it. Intact messages skip the framing, which other tests cover.
    */
-  #deliverDamaged({ from, to, bytes }: { from: NodeId; to: NodeId; bytes: Uint8Array }): void {
+  #deliverCorrupted({ from, to, bytes }: { from: NodeId; to: NodeId; bytes: Uint8Array }): void {
     const frame = encodeMessageFrame(bytes);
     const bit = Math.floor(this.#random() * 8 * frame.length);
     frame[bit >> 3]! ^= 1 << (bit & 7);

@@ -64,11 +64,11 @@ export class SimulatedNode<Result> implements ObservableNode {
   #isStopping = false;
   #wakeMs = Infinity;
   /** The total time of all finished pauses, and the start of the current pause. */
-  #still = { forMs: 0, sinceMs: 0 };
+  #pausedTime = { forMs: 0, sinceMs: 0 };
   /** The inputs that wait for the CPU; see `turnMs`. */
   #inbox: Input[] = [];
   /** The peers that have connected since the last start. Messages from other nodes are dropped. */
-  readonly #met = new Set<NodeId>();
+  readonly #connectedPeers = new Set<NodeId>();
   #lastConfiguration: Configuration;
 
   /** Makes a node that is down; {@linkcode SimulatedNode.start} brings it up. */
@@ -191,7 +191,7 @@ export class SimulatedNode<Result> implements ObservableNode {
   /** Starts the node from the state on its disk. Calls `onUp` once the node is running. */
   start(onUp: () => void = () => {}): void {
     const { random, hasReports: isUnderstoodBy = () => false, readsProposalIds } = this.#options;
-    this.#process.renew();
+    this.#process.beginNewLife();
     this.clock.restart(random() * 1_000);
     const machine = this.#options.createMachine();
     this.#isStarting = true;
@@ -215,7 +215,7 @@ export class SimulatedNode<Result> implements ObservableNode {
       this.#running = { replica, machine };
       this.#wakeMs = Infinity;
       this.#options.witnesses.onStarted(this);
-      this.#options.queue.after(0, this.#process.during(() => this.#drain()));
+      this.#options.queue.after(0, this.#process.guard(() => this.#drain()));
       onUp();
     });
   }
@@ -228,21 +228,21 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.#lastConfiguration = this.lastConfiguration;
     this.#running = null;
     this.#inbox = [];
-    this.#met.clear();
+    this.#connectedPeers.clear();
     this.saves.crash();
-    this.#process.renew();
+    this.#process.beginNewLife();
     this.#options.witnesses.onCrashed(this.id);
   }
 
   /** Pauses the node's process, as SIGSTOP does. Its clocks keep running. */
   pause(): void {
-    if (!this.isPaused) this.#still.sinceMs = this.clock.monotonicMs;
+    if (!this.isPaused) this.#pausedTime.sinceMs = this.clock.monotonicMs;
     this.#process.pause();
   }
 
   /** Resumes the node after a pause. */
   resume(): void {
-    if (this.isPaused) this.#still.forMs += this.clock.monotonicMs - this.#still.sinceMs;
+    if (this.isPaused) this.#pausedTime.forMs += this.clock.monotonicMs - this.#pausedTime.sinceMs;
     this.#process.resume();
   }
 
@@ -259,7 +259,7 @@ export class SimulatedNode<Result> implements ObservableNode {
 
   /** Gives the node an encoded message. The node drops it if `from` has not connected yet. */
   deliver(from: NodeId, bytes: Uint8Array): void {
-    if (this.#running === null || !this.#met.has(from)) return;
+    if (this.#running === null || !this.#connectedPeers.has(from)) return;
     this.#options.witnesses.onDelivered(this, from, bytes);
     const message = decodeMessage(bytes);
     if (message.type === "malformed") return;
@@ -270,7 +270,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     const { witnesses } = this.#options;
     if (input.kind === "message") witnesses.onReceived(this, input.from, input.message);
     else witnesses.onTold(this, input);
-    if (input.kind === "peer_up") this.#met.add(input.peer);
+    if (input.kind === "peer_up") this.#connectedPeers.add(input.peer);
     this.#orHalt(() => replica.step(this.clock.now(), input));
   }
 
@@ -285,7 +285,7 @@ export class SimulatedNode<Result> implements ObservableNode {
       }
       this.#drain();
     };
-    this.#options.queue.after(this.turnMs, this.#process.during(cycle));
+    this.#options.queue.after(this.turnMs, this.#process.guard(cycle));
   }
 
   /** Takes the replica's output and carries it out. */
@@ -302,7 +302,7 @@ export class SimulatedNode<Result> implements ObservableNode {
       witnesses.onWriting(this, out.persist);
       this.storage.append(
         out.persist,
-        this.#process.during(() => {
+        this.#process.guard(() => {
           witnesses.onReleased(this, out.sendAfterPersist);
           this.#send(out.sendAfterPersist);
           this.step({ kind: "persisted", ticket });
@@ -311,10 +311,10 @@ export class SimulatedNode<Result> implements ObservableNode {
     }
     for (const reply of out.replies) this.#options.onReply(reply);
     const nowMs = this.clock.monotonicMs;
-    this.#options.onTurn({ nowMs, runningMs: nowMs - this.#still.forMs });
+    this.#options.onTurn({ nowMs, runningMs: nowMs - this.#pausedTime.forMs });
     if (out.applied) this.storage.recordApplied?.(out.applied);
     for (const task of out.tasks) this.#startTask(task);
-    if (out.hasMore) queue.after(0, this.#process.during(() => this.#drain()));
+    if (out.hasMore) queue.after(0, this.#process.guard(() => this.#drain()));
     this.#armTimer();
   }
 
@@ -360,7 +360,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.#wakeMs = wakeMs;
     this.#options.queue.after(
       Math.max(TIMER_MS_MIN, this.clock.trueMsUntil(wakeMs)),
-      this.#process.during(() => {
+      this.#process.guard(() => {
         if (this.#wakeMs !== wakeMs) return;
         this.#wakeMs = Infinity;
         this.step({ kind: "tick" });

@@ -22,7 +22,7 @@ export class SimulatedProcess {
   /**
    * Records a start or a stop. This ends a pause, and drops all waiting work and older callbacks.
    */
-  renew(): void {
+  beginNewLife(): void {
     this.#life++;
     this.#waiting = null;
   }
@@ -49,7 +49,7 @@ export class SimulatedProcess {
    * Wraps `work` in a callback that does nothing if the process has stopped or restarted since this
    * call. During a pause, the callback waits as `run` does.
    */
-  during(work: () => void): () => void {
+  guard(work: () => void): () => void {
     const life = this.#life;
     const ifAlive = () => {
       if (this.#life === life) work();

@@ -4,7 +4,7 @@
 import type { NodeId } from "@raftkv/core/raft";
 
 /** The options of {@linkcode canonical}. */
-export interface Writing {
+export interface CanonicalOptions {
   /** The name that each node gets in the text. */
   readonly rename: ReadonlyMap<string, NodeId>;
   /** The clock of the serialized node. Times are written relative to it. */
@@ -15,7 +15,7 @@ export interface Writing {
  * The fields that the canonical text omits, because they must not make two states differ: options,
  * clocks, and values that follow from other fields.
  */
-const LEFT_OUT: ReadonlySet<string> = new Set([
+const IGNORED_FIELDS: ReadonlySet<string> = new Set([
   "timing",
   "windows",
   "random",
@@ -55,7 +55,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
  * The names of the array fields whose order has no meaning. They are sorted after the nodes are
  * renamed.
  */
-const SETS: ReadonlySet<string> = new Set([
+const UNORDERED_FIELDS: ReadonlySet<string> = new Set([
   "now",
   "held",
   "after",
@@ -68,30 +68,32 @@ const SETS: ReadonlySet<string> = new Set([
 
 /**
  * Matches the names of fields that hold a point in time. The canonical text has only the distance
- * of such a time from now, in election timeouts and at most `LONGS_MAX`.
+ * of such a time from now, in election timeouts and at most `TIMEOUTS_MAX`.
  */
-const MOMENT =
+const TIME_FIELD_NAME =
   /^(?:heartbeatDue|leaderContact|electionDeadline|deadline|lastContact|\w*[sS]ince|sentAt)Ms$/;
 
 /**
  * The shortest election timeout of the explored nodes. Times are rounded to multiples of it.
  * Smaller differences only count heartbeats, and no rule looks further than two timeouts.
  */
-export const LONG_MS = 1_000;
+export const ELECTION_TIMEOUT_MS = 1_000;
 
-const LONGS_MAX = 3;
+const TIMEOUTS_MAX = 3;
 
 /** Returns the canonical text of a value. */
-export function canonical(value: unknown, writing: Writing): string {
+export function canonical(value: unknown, writing: CanonicalOptions): string {
   return write(value, "", writing);
 }
 
-function write(value: unknown, key: string, writing: Writing): string {
+function write(value: unknown, key: string, writing: CanonicalOptions): string {
   switch (typeof value) {
     case "string":
       return `"${writing.rename.get(value) ?? value}"`;
     case "number":
-      return MOMENT.test(key) ? String(longsOf(value - writing.nowMs)) : String(value);
+      return TIME_FIELD_NAME.test(key)
+        ? String(roundToTimeouts(value - writing.nowMs))
+        : String(value);
     case "object":
       return value === null ? "null" : writeObject(value, key, writing);
     default:
@@ -99,15 +101,15 @@ function write(value: unknown, key: string, writing: Writing): string {
   }
 }
 
-function longsOf(ms: number): number {
-  return Math.max(-LONGS_MAX, Math.min(LONGS_MAX, Math.round(ms / LONG_MS)));
+function roundToTimeouts(ms: number): number {
+  return Math.max(-TIMEOUTS_MAX, Math.min(TIMEOUTS_MAX, Math.round(ms / ELECTION_TIMEOUT_MS)));
 }
 
-function writeObject(value: object, key: string, writing: Writing): string {
+function writeObject(value: object, key: string, writing: CanonicalOptions): string {
   if (value instanceof Uint8Array) return `<${value.join()}>`;
   if (Array.isArray(value)) {
     const items = value.map((item) => write(item, key, writing));
-    return `[${(SETS.has(key) ? items.sort() : items).join()}]`;
+    return `[${(UNORDERED_FIELDS.has(key) ? items.sort() : items).join()}]`;
   }
   if (value instanceof Map) {
     return `{${
@@ -119,7 +121,7 @@ function writeObject(value: object, key: string, writing: Writing): string {
   if (toJSON !== undefined) return write(toJSON.call(value), key, writing);
   let text = "{";
   for (const [name, item] of Object.entries(value)) {
-    if (!LEFT_OUT.has(name)) text += `${name}:${write(item, name, writing)},`;
+    if (!IGNORED_FIELDS.has(name)) text += `${name}:${write(item, name, writing)},`;
   }
   return text + "}";
 }

@@ -4,9 +4,9 @@
 
 import type { Term } from "@raftkv/core/raft";
 import { type Event, type EventKind, packEvent } from "./event.ts";
-import { Interner, LANES, NODES } from "./fingerprint.ts";
+import { FINGERPRINT_WORDS, Interner, NODES } from "./fingerprint.ts";
 import { type History, NO_HISTORY, withCommit, withLeader, withVote } from "./history.ts";
-import { type Local, type Mark, NodeStates, type Step } from "./node_states.ts";
+import { type Mark, type NodeState, NodeStates, type Step } from "./node_states.ts";
 import { Messages } from "./messages.ts";
 import { withEvent } from "./rule_broken.ts";
 import { checkPair } from "./rules.ts";
@@ -24,10 +24,10 @@ export interface Bounds {
 }
 
 /** The number of proposals, crashes and reads on the path to a state. */
-export type Used = Pick<Bounds, "entries" | "crashes" | "reads">;
+export type EventCounts = Pick<Bounds, "entries" | "crashes" | "reads">;
 
 /** The bound that each kind of event counts against. */
-const COUNTERS: Readonly<Partial<Record<EventKind, keyof Used>>> = {
+const COUNTER_OF_EVENT: Readonly<Partial<Record<EventKind, keyof EventCounts>>> = {
   propose: "entries",
   read: "reads",
   crash: "crashes",
@@ -42,7 +42,7 @@ export interface State {
   readonly locals: readonly number[];
   /** The id of the `History`: the leaders, votes and committed entries so far. */
   readonly history: number;
-  /** The id of the `Used` counts: the proposals, crashes and reads so far. */
+  /** The id of the `EventCounts`: the proposals, crashes and reads so far. */
   readonly used: number;
   /** The ids of the messages in the network, in ascending order. */
   readonly messages: readonly number[];
@@ -68,7 +68,7 @@ export class ClusterModel {
   readonly messages: Messages = new Messages();
   readonly locals: NodeStates;
   readonly #histories = new Interner<History>();
-  readonly #used = new Interner<Used>();
+  readonly #used = new Interner<EventCounts>();
   readonly #usedAfterEach = new Map<string, number>();
   #termMax: Term;
 
@@ -107,7 +107,7 @@ export class ClusterModel {
    * @throws {RuleBroken} if an event violates an invariant
    */
   changes(state: State, visit: (change: Change) => void): void {
-    const used = this.#used.kept[state.used] as Used;
+    const used = this.#used.kept[state.used] as EventCounts;
     for (const [node, id] of state.locals.entries()) {
       const local = this.locals.at(id);
       const happens = (kind: EventKind, argument = 0) => {
@@ -146,13 +146,13 @@ export class ClusterModel {
   }
 
   /** Returns the state of one node. */
-  localOf(state: State, node: number): Local {
+  localOf(state: State, node: number): NodeState {
     return this.locals.at(state.locals[node] as number);
   }
 
   /** Returns the sum of the fingerprints of all parts of a state. */
   sumOf(state: State): Uint32Array {
-    const sum = new Uint32Array(LANES);
+    const sum = new Uint32Array(FINGERPRINT_WORDS);
     for (const id of state.locals) add(sum, this.locals.lanes, id);
     for (const id of state.messages) add(sum, this.messages.lanes, id);
     add(sum, this.#histories.lanes, state.history);
@@ -231,28 +231,32 @@ export class ClusterModel {
   }
 
   #usedAfter(used: number, kind: EventKind): number {
-    const counter = COUNTERS[kind];
+    const counter = COUNTER_OF_EVENT[kind];
     if (counter === undefined) return used;
     const key = `${used} ${kind}`;
     const known = this.#usedAfterEach.get(key);
     if (known !== undefined) return known;
-    const before = this.#used.kept[used] as Used;
+    const before = this.#used.kept[used] as EventCounts;
     const after = this.#usedOf({ ...before, [counter]: before[counter] + 1 });
     this.#usedAfterEach.set(key, after);
     return after;
   }
 
-  #usedOf(used: Used): number {
+  #usedOf(used: EventCounts): number {
     return this.#used.idOf({ value: used, nowMs: 0 }, () => used);
   }
 }
 
 function add(sum: Uint32Array, lanes: Uint32Array, id: number): void {
-  const first = id * LANES;
-  for (let at = 0; at < LANES; at++) sum[at] = (sum[at] as number) + (lanes[first + at] as number);
+  const first = id * FINGERPRINT_WORDS;
+  for (let at = 0; at < FINGERPRINT_WORDS; at++) {
+    sum[at] = (sum[at] as number) + (lanes[first + at] as number);
+  }
 }
 
 function subtract(sum: Uint32Array, lanes: Uint32Array, id: number): void {
-  const first = id * LANES;
-  for (let at = 0; at < LANES; at++) sum[at] = (sum[at] as number) - (lanes[first + at] as number);
+  const first = id * FINGERPRINT_WORDS;
+  for (let at = 0; at < FINGERPRINT_WORDS; at++) {
+    sum[at] = (sum[at] as number) - (lanes[first + at] as number);
+  }
 }

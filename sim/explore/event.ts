@@ -2,7 +2,7 @@
 // millions of them to reconstruct the path to a state.
 
 /** The kinds of events that the search tries at a node. */
-export const KINDS = [
+export const EVENT_KINDS = [
   "message",
   "timer",
   "silence",
@@ -12,7 +12,7 @@ export const KINDS = [
   "crash",
 ] as const;
 
-export type EventKind = typeof KINDS[number];
+export type EventKind = typeof EVENT_KINDS[number];
 
 /** One step of the explored cluster. */
 export interface Event {
@@ -30,7 +30,7 @@ export interface Event {
 
 /** Encodes an event as one integer, which takes less memory than the object. */
 export function packEvent({ node, kind, argument, keepsUp }: Event): number {
-  return ((argument * 8 + KINDS.indexOf(kind)) * 2 + (keepsUp ? 1 : 0)) * 3 + node;
+  return ((argument * 8 + EVENT_KINDS.indexOf(kind)) * 2 + (keepsUp ? 1 : 0)) * 3 + node;
 }
 
 /** Inverse of {@linkcode packEvent}. */
@@ -38,7 +38,7 @@ export function unpackEvent(packed: number): Event {
   const rest = Math.floor(packed / 3);
   return {
     node: packed % 3,
-    kind: KINDS[(rest >> 1) & 7] as EventKind,
+    kind: EVENT_KINDS[(rest >> 1) & 7] as EventKind,
     argument: rest >> 4,
     keepsUp: (rest & 1) === 1,
   };

@@ -2,10 +2,10 @@
 // of events can reach, and checks the rules at each event.
 
 import { RuleBroken } from "./rule_broken.ts";
-import { LANES } from "./fingerprint.ts";
+import { FINGERPRINT_WORDS } from "./fingerprint.ts";
 import type { Mark } from "./node_states.ts";
 import { formatTrace } from "./format_trace.ts";
-import { type StartName, startOf } from "./initial_states.ts";
+import { buildInitialState, type StartName } from "./initial_states.ts";
 import { type Bounds, type Change, ClusterModel, type State } from "./cluster_model.ts";
 
 /** Options of a search. */
@@ -78,7 +78,7 @@ export class Explorer {
    */
   readonly #parents: number[] = [];
   readonly #events: number[] = [];
-  readonly #sum = new Uint32Array(LANES);
+  readonly #sum = new Uint32Array(FINGERPRINT_WORDS);
   readonly #marks = new Map<Mark, number>();
   #steps = 0;
 
@@ -86,7 +86,7 @@ export class Explorer {
   constructor(options: ExploreOptions) {
     this.#options = options;
     this.#world = new ClusterModel(options);
-    this.#start = startOf(this.#world, options.start);
+    this.#start = buildInitialState(this.#world, options.start);
   }
 
   /**
@@ -158,7 +158,7 @@ export class Explorer {
   #isNew(sum: Uint32Array): boolean {
     let high = sum[0] as number;
     let low = sum[1] as number;
-    for (let at = 2; at < LANES; at += 2) {
+    for (let at = 2; at < FINGERPRINT_WORDS; at += 2) {
       const otherHigh = sum[at] as number;
       const otherLow = sum[at + 1] as number;
       if (otherHigh > high || (otherHigh === high && otherLow >= low)) continue;

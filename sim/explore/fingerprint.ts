@@ -26,10 +26,10 @@ const RENAMINGS: readonly ReadonlyMap<string, NodeId>[] = [
 );
 
 /** The renaming that changes nothing. */
-const AS_NAMED: ReadonlyMap<string, NodeId> = RENAMINGS[0] as ReadonlyMap<string, NodeId>;
+const IDENTITY_RENAMING: ReadonlyMap<string, NodeId> = RENAMINGS[0] as ReadonlyMap<string, NodeId>;
 
 /** The number of 32-bit words in a fingerprint: two for each renaming. */
-export const LANES: number = 2 * RENAMINGS.length;
+export const FINGERPRINT_WORDS: number = 2 * RENAMINGS.length;
 
 /** Writes two 32-bit hashes of a text into `lanes`. */
 function hashInto(lanes: Uint32Array, at: number, text: string): void {
@@ -58,9 +58,9 @@ export class Interner<Value> {
   /** The interned values, indexed by id. */
   readonly kept: Value[] = [];
   readonly #ids = new Map<string, number>();
-  #lanes = new Uint32Array(1024 * LANES);
+  #lanes = new Uint32Array(1024 * FINGERPRINT_WORDS);
 
-  /** The fingerprints of the interned values: `LANES` words for each id, in the order of the ids. */
+  /** The fingerprints of the interned values in the order of their ids, `FINGERPRINT_WORDS` each. */
   get lanes(): Uint32Array {
     return this.#lanes;
   }
@@ -70,7 +70,7 @@ export class Interner<Value> {
    * `keep`.
    */
   idOf(content: Content, keep: () => Value): number {
-    const text = canonical(content.value, { rename: AS_NAMED, nowMs: content.nowMs });
+    const text = canonical(content.value, { rename: IDENTITY_RENAMING, nowMs: content.nowMs });
     const known = this.#ids.get(text);
     if (known !== undefined) return known;
     const id = this.kept.length;
@@ -81,13 +81,13 @@ export class Interner<Value> {
   }
 
   #fingerprint(id: number, { value, nowMs }: Content): void {
-    while (this.#lanes.length < (id + 1) * LANES) {
+    while (this.#lanes.length < (id + 1) * FINGERPRINT_WORDS) {
       const larger = new Uint32Array(2 * this.#lanes.length);
       larger.set(this.#lanes);
       this.#lanes = larger;
     }
     for (const [at, rename] of RENAMINGS.entries()) {
-      hashInto(this.#lanes, id * LANES + 2 * at, canonical(value, { rename, nowMs }));
+      hashInto(this.#lanes, id * FINGERPRINT_WORDS + 2 * at, canonical(value, { rename, nowMs }));
     }
   }
 }

@@ -13,7 +13,7 @@ export function formatTrace(
   start: State,
   path: readonly number[],
 ): string[] {
-  const lines = ["at the start:", ...stand(world, start)];
+  const lines = ["at the start:", ...describeNodes(world, start)];
   let state = start;
   for (const [at, packed] of path.entries()) {
     const event = unpackEvent(packed);
@@ -28,15 +28,15 @@ export function formatTrace(
       lines.push(`     breaks a rule: ${error.message}`);
     }
   }
-  return [...lines, "at the end:", ...stand(world, state)];
+  return [...lines, "at the end:", ...describeNodes(world, state)];
 }
 
 function describe(world: ClusterModel, event: Event): string {
   const disk = event.keepsUp ? "" : " (its disk lags)";
-  return `${happening(world, event)}${disk}`;
+  return `${describeEvent(world, event)}${disk}`;
 }
 
-function happening(world: ClusterModel, { argument, kind }: Event): string {
+function describeEvent(world: ClusterModel, { argument, kind }: Event): string {
   switch (kind) {
     case "message":
       return `receives ${messageLine(world, argument, "from")}`;
@@ -60,7 +60,7 @@ function messageLine(world: ClusterModel, id: number, end: "from" | "to"): strin
   return `${describeMessage(message)} ${end} ${end === "from" ? from : NODES[to]}`;
 }
 
-function stand(world: ClusterModel, state: State): string[] {
+function describeNodes(world: ClusterModel, state: State): string[] {
   return NODES.map((_, node) => `     ${viewLine(world.localOf(state, node).view)}`);
 }
 

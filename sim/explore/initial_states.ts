@@ -22,21 +22,21 @@ export const INITIAL_STATES: Readonly<Record<StartName, string>> = {
 /**
  * Builds the initial state called `name`, by applying a fixed sequence of events to a new cluster.
  */
-export function startOf(world: ClusterModel, name: StartName): State {
-  const stage = new Stage(world);
-  if (name !== "new") lead(stage);
-  if (name === "torn" || name === "back") tear(stage);
-  if (name === "back") comeBack(stage);
+export function buildInitialState(world: ClusterModel, name: StartName): State {
+  const stage = new EventScript(world);
+  if (name !== "new") electFirstLeader(stage);
+  if (name === "torn" || name === "back") divergeLogs(stage);
+  if (name === "back") reelectFirstLeader(stage);
   return world.bound(stage.state);
 }
 
-function lead(stage: Stage): void {
+function electFirstLeader(stage: EventScript): void {
   stage.elect(0, [1, 2]);
   while (stage.deliver(0, [1, 2]));
   stage.lose();
 }
 
-function tear(stage: Stage): void {
+function divergeLogs(stage: EventScript): void {
   stage.do(0, "propose", 1);
   stage.lose();
   // n3 votes for another node only after its timer has ended its trust in n1.
@@ -44,7 +44,7 @@ function tear(stage: Stage): void {
   stage.elect(1, [2]);
 }
 
-function comeBack(stage: Stage): void {
+function reelectFirstLeader(stage: EventScript): void {
   stage.lose();
   stage.do(0, "silence");
   stage.do(2, "timer");
@@ -58,7 +58,7 @@ function comeBack(stage: Stage): void {
  * Applies scripted events to a new cluster to build an initial state. Disks finish every write at
  * once.
  */
-class Stage {
+class EventScript {
   state: State;
   readonly #world: ClusterModel;
 

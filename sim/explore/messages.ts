@@ -20,7 +20,7 @@ export class Messages {
     return this.#known.kept.length;
   }
 
-  /** The fingerprints of the messages: `LANES` words for each id, in the order of the ids. */
+  /** The fingerprints of the messages in the order of their ids, `FINGERPRINT_WORDS` each. */
   get lanes(): Uint32Array {
     return this.#known.lanes;
   }

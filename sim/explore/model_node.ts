@@ -17,7 +17,7 @@ import {
   type ReadState,
   TERM_ZERO,
 } from "@raftkv/core/raft";
-import { LONG_MS } from "./canonical.ts";
+import { ELECTION_TIMEOUT_MS } from "./canonical.ts";
 import { NODES } from "./fingerprint.ts";
 
 /** The durable state of an explored node, which survives a crash. */
@@ -65,8 +65,8 @@ export interface Sent extends Envelope<RaftMessage> {
  */
 const TIMING: RaftTiming = {
   heartbeatMs: 1,
-  electionTimeoutMsMin: LONG_MS,
-  electionTimeoutMsMax: 2 * LONG_MS,
+  electionTimeoutMsMin: ELECTION_TIMEOUT_MS,
+  electionTimeoutMsMax: 2 * ELECTION_TIMEOUT_MS,
 };
 
 const CONFIGURATION: Configuration = configurationOf(

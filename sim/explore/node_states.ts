@@ -4,11 +4,11 @@
 
 import type { NodeId, Term } from "@raftkv/core/raft";
 import { type Disk, diskAfter, EMPTY_DISK, type Input, ModelNode } from "./model_node.ts";
-import { type Event, KINDS, packEvent, unpackEvent } from "./event.ts";
+import { type Event, EVENT_KINDS, packEvent, unpackEvent } from "./event.ts";
 import { Interner, NODES } from "./fingerprint.ts";
 import type { Messages } from "./messages.ts";
 import { withEvent } from "./rule_broken.ts";
-import { checkGrant, checkSent, checkStep, voteIn } from "./rules.ts";
+import { checkReadIndex, checkSent, checkStep, voteIn } from "./rules.ts";
 import { type View, viewOf } from "./view.ts";
 
 /**
@@ -20,7 +20,7 @@ type Origin =
   | { readonly kind: "stepped"; readonly from: number; readonly event: number };
 
 /** A state of one node. */
-export interface Local {
+export interface NodeState {
   /** The part of the state that the rules read. */
   readonly view: View;
   /** Whether a batch is being written. */
@@ -70,7 +70,7 @@ const NO_STEPS: readonly Step[] = [];
 
 /** Interns the states of single nodes, and caches the outcome of each event in each state. */
 export class NodeStates {
-  readonly #states = new Interner<Local>();
+  readonly #states = new Interner<NodeState>();
   readonly #messages: Messages;
   readonly #termMax: () => Term;
   /** The number of inputs whose outcome was not cached. */
@@ -86,7 +86,7 @@ export class NodeStates {
     return this.#states.kept.length;
   }
 
-  /** The fingerprints of the node states: `LANES` words for each id, in the order of the ids. */
+  /** The fingerprints of the node states in the order of their ids, `FINGERPRINT_WORDS` each. */
   get lanes(): Uint32Array {
     return this.#states.lanes;
   }
@@ -97,8 +97,8 @@ export class NodeStates {
   }
 
   /** Returns the state with this id. */
-  at(id: number): Local {
-    return this.#states.kept[id] as Local;
+  at(id: number): NodeState {
+    return this.#states.kept[id] as NodeState;
   }
 
   /** Returns the id of the state of a new node. */
@@ -115,7 +115,7 @@ export class NodeStates {
    */
   outcomes(id: number, event: Omit<Event, "keepsUp">): readonly Step[] {
     const local = this.at(id);
-    const key = event.argument * 8 + KINDS.indexOf(event.kind);
+    const key = event.argument * 8 + EVENT_KINDS.indexOf(event.kind);
     const known = local.outcomes.get(key);
     if (known !== undefined) return known;
     const take = (each: Event) => withEvent(packEvent(each), () => this.#take(id, each));
@@ -139,7 +139,7 @@ export class NodeStates {
     const to = this.#add(actor, { kind: "stepped", from: id, event: packed });
     const after = this.at(to).view;
     for (const each of sent) checkSent(after, each);
-    for (const grant of grants) checkGrant(grant);
+    for (const grant of grants) checkReadIndex(grant);
     checkStep(before, after);
     const votes = sent.flatMap((each) => {
       const candidate = voteIn(after, each);
@@ -150,7 +150,7 @@ export class NodeStates {
     const marks: Mark[] = [];
     if (isElected) marks.push("a node is elected");
     if (grants.length > 0) marks.push("a read is found safe");
-    if (isCut(before, after)) marks.push("entries are cut from a log");
+    if (isLogTruncated(before, after)) marks.push("entries are cut from a log");
     return {
       event: packed,
       to,
@@ -223,7 +223,7 @@ export class NodeStates {
   }
 }
 
-function isCut(before: View, after: View): boolean {
+function isLogTruncated(before: View, after: View): boolean {
   return before.log.some((entry, at) => after.log[at] !== entry);
 }
 

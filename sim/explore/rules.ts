@@ -31,7 +31,7 @@ export function checkSent(from: View, sent: Sent): void {
   const { disk: { hardState, entries }, message, to } = sent;
   const detail = () => ({ from: from.id, to, message, hardState, durable: entries.length });
   invariant(
-    isQuestion(message) || message.term <= hardState.term,
+    onlyProposesTerm(message) || message.term <= hardState.term,
     "I3 durable term: no message shows a term that its sender's disk does not hold",
     detail,
   );
@@ -55,7 +55,7 @@ export function voteIn(from: View, { message, to }: Sent): Sent["to"] | null {
 }
 
 /** Whether a message is a pre-vote request or a granted pre-vote, whose term is only a proposal. */
-function isQuestion(message: RaftMessage): boolean {
+function onlyProposesTerm(message: RaftMessage): boolean {
   return message.type === "pre_vote_request" ||
     (message.type === "pre_vote_response" && message.granted);
 }
@@ -89,7 +89,7 @@ export function checkStep(before: View, after: View): void {
 }
 
 /** Checks that the index of a read covers all that was committed when the read began. */
-export function checkGrant({ token, index }: Pick<ReadState<number>, "token" | "index">): void {
+export function checkReadIndex({ token, index }: Pick<ReadState<number>, "token" | "index">): void {
   invariant(
     index >= token,
     "I24 no stale read: a read sees everything committed before it began",
@@ -100,8 +100,8 @@ export function checkGrant({ token, index }: Pick<ReadState<number>, "token" | "
 /** Checks the logs and the match indexes of two nodes in one state. */
 export function checkPair(a: View, b: View): void {
   checkLogsMatch(a, b);
-  checkMatch(a, b);
-  checkMatch(b, a);
+  checkMatchIndex(a, b);
+  checkMatchIndex(b, a);
 }
 
 function checkLogsMatch(a: View, b: View): void {
@@ -120,7 +120,7 @@ function checkLogsMatch(a: View, b: View): void {
 }
 
 /** Checks that a follower's disk holds the entries up to the leader's match index. */
-function checkMatch(leader: View, follower: View): void {
+function checkMatchIndex(leader: View, follower: View): void {
   const match = leader.matches.get(follower.id) ?? 0;
   if (match === 0 || follower.hardState.term > leader.term) return;
   for (let at = 0; at < match; at++) {

@@ -22,7 +22,7 @@ export interface View {
   readonly matches: ReadonlyMap<NodeId, LogIndex>;
 }
 
-interface Memory {
+interface RaftInternals {
   readonly log: { toJSON(): { readonly entries: readonly Entry[] } };
   readonly role: {
     readonly progress?: ReadonlyMap<NodeId, { readonly matchIndex: LogIndex }>;
@@ -31,7 +31,7 @@ interface Memory {
 
 /** Returns the view of a node. */
 export function viewOf({ disk, id, node }: ModelNode): View {
-  const { log, role } = node.toJSON() as unknown as Memory;
+  const { log, role } = node.toJSON() as unknown as RaftInternals;
   return {
     id,
     role: node.role,

@@ -5,12 +5,19 @@
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 import { mayLeave, mayLoseDisk } from "./fault_budget.ts";
-import { inForce, join, MEMBERS_MAX, NODES_MAX, request, shutDownRemoved } from "./operator.ts";
+import {
+  findLeaderConfiguration,
+  join,
+  MEMBERS_MAX,
+  NODES_MAX,
+  requestMembershipChange,
+  shutDownRemoved,
+} from "./operator.ts";
 
 /** Requests a random change of the membership. */
-function change(phase: FaultPhase): void {
+function changeMembershipAtRandom(phase: FaultPhase): void {
   const { world } = phase;
-  const found = inForce(world);
+  const found = findLeaderConfiguration(world);
   if (found === null) return;
   const { members } = found;
   const some = phase.oneOf(members.members).id;
@@ -24,7 +31,7 @@ function change(phase: FaultPhase): void {
   const promote = dice < 0.8 ? [] : members.learners.slice(0, 1);
   const remove = promote.includes(some) || !mayLeave(phase, some, members) ? [] : [some];
   phase.note(`membership: promote ${promote}, remove ${remove}`);
-  request(phase, found, { promote, remove });
+  requestMembershipChange(phase, found, { promote, remove });
 }
 
 /**
@@ -76,9 +83,9 @@ export const CLUSTER_FAULTS: readonly FaultClass[] = [
     what: "nodes join, replace others, begin to vote and leave",
     begin(phase) {
       phase.every(phase.between(2_000, 20_000), () => {
-        change(phase);
+        changeMembershipAtRandom(phase);
         // Some operators request a second change without waiting for the response to the first.
-        if (phase.random() < 0.2) change(phase);
+        if (phase.random() < 0.2) changeMembershipAtRandom(phase);
       });
       phase.every(5_000, () => shutDownRemoved(phase));
     },

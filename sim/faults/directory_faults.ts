@@ -11,7 +11,7 @@ import { FileStorage } from "../storage/file_storage.ts";
 import { join, NODES_MAX } from "./operator.ts";
 import { runTwice } from "./second_run.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
-import { mayForget } from "./fault_budget.ts";
+import { mayRollBackDisk } from "./fault_budget.ts";
 
 /** A copy of a running node's data directory, to which a fault can later roll the node back. */
 interface DirectoryCopy {
@@ -42,16 +42,20 @@ function isCurrent(copy: DirectoryCopy, node: SimulatedNode<unknown>): boolean {
 
 /**
  * Restarts a node on an older copy of its directory. Waits until that would lose log entries and
- * `mayForget` allows the loss. Gives up once the copy's term, vote or configuration is outdated, or
- * if the run cannot add a replacement node.
+ * `mayRollBackDisk` allows the loss. Gives up once the copy's term, vote or configuration is
+ * outdated, or if the run cannot add a replacement node.
  */
-function setBack(phase: FaultPhase, node: SimulatedNode<unknown>, copy: DirectoryCopy): void {
+function rollBackDirectory(
+  phase: FaultPhase,
+  node: SimulatedNode<unknown>,
+  copy: DirectoryCopy,
+): void {
   const { disk, id } = node;
   const { state, world } = phase;
-  const isDue = () => disk.lastIndex > copy.lastIndex && mayForget(phase, id);
+  const isDue = () => disk.lastIndex > copy.lastIndex && mayRollBackDisk(phase, id);
   if (!isCurrent(copy, node) || world.nodes.length >= NODES_MAX) return;
   if (!node.isUp || !isDue()) {
-    return phase.after(phase.between(100, 5_000), () => setBack(phase, node, copy));
+    return phase.after(phase.between(100, 5_000), () => rollBackDirectory(phase, node, copy));
   }
   world.crash(id);
   // Check again, because a write in progress may have reached the disk during the crash.
@@ -60,7 +64,7 @@ function setBack(phase: FaultPhase, node: SimulatedNode<unknown>, copy: Director
     copy.restore();
     state.doubtful.add(id);
     state.setBack.add(id);
-    replaceOnceRefused(phase, node);
+    replaceOnceHalted(phase, node);
   }
   world.start(id);
 }
@@ -69,10 +73,10 @@ function setBack(phase: FaultPhase, node: SimulatedNode<unknown>, copy: Director
  * Replaces a rolled-back member with a new node once it has halted for good. Stops watching if the
  * member's log regains its former length.
  */
-function replaceOnceRefused(phase: FaultPhase, node: SimulatedNode<unknown>): void {
+function replaceOnceHalted(phase: FaultPhase, node: SimulatedNode<unknown>): void {
   phase.after(500, () => {
     if (phase.world.lost.has(node.id)) join(phase, { votes: true, replaces: node.id });
-    else if (node.disk.isSetBack) replaceOnceRefused(phase, node);
+    else if (node.disk.isSetBack) replaceOnceHalted(phase, node);
   });
 }
 
@@ -97,7 +101,7 @@ export const SET_BACK: FaultClass = {
       const node = phase.anyUp();
       if (node === null) return;
       const copy = copyOf(node);
-      phase.after(phase.between(200, 10_000), () => setBack(phase, node, copy));
+      phase.after(phase.between(200, 10_000), () => rollBackDirectory(phase, node, copy));
     });
   },
 };

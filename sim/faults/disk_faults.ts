@@ -11,13 +11,13 @@ import type { FaultClass, FaultPhase } from "./fault.ts";
 import { mayLoseDisk } from "./fault_budget.ts";
 import { join, NODES_MAX } from "./operator.ts";
 
-interface OnFiles {
+interface FileStorageNode {
   readonly id: NodeId;
   readonly storage: FileStorage;
 }
 
 /** Returns a random running node, or null if there is none or it does not use `FileStorage`. */
-function anyOnFiles(phase: FaultPhase): OnFiles | null {
+function pickFileStorageNode(phase: FaultPhase): FileStorageNode | null {
   const node = phase.anyUp();
   if (node === null || !(node.storage instanceof FileStorage)) return null;
   return { id: node.id, storage: node.storage };
@@ -27,9 +27,13 @@ function anyOnFiles(phase: FaultPhase): OnFiles | null {
  * Calls `happen` with a random running node, on average once in `meanMs`. It skips the call if that
  * node does not use `FileStorage`.
  */
-function everyOnFiles(phase: FaultPhase, meanMs: number, happen: (found: OnFiles) => void): void {
+function repeatOnFileStorageNode(
+  phase: FaultPhase,
+  meanMs: number,
+  happen: (found: FileStorageNode) => void,
+): void {
   phase.every(meanMs, () => {
-    const found = anyOnFiles(phase);
+    const found = pickFileStorageNode(phase);
     if (found !== null) happen(found);
   });
 }
@@ -67,7 +71,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
     name: "crash_writing",
     what: "a node ends right before one of its disk operations (on files)",
     begin(phase) {
-      everyOnFiles(phase, phase.between(1_000, 20_000), ({ id, storage }) => {
+      repeatOnFileStorageNode(phase, phase.between(1_000, 20_000), ({ id, storage }) => {
         atSomeOperation(phase, { storage }, () => {
           phase.note(`crash_writing: ${id}`);
           phase.world.crash(id);
@@ -80,7 +84,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
     name: "io_error",
     what: "a disk operation fails: the node must end, and is started again (on files)",
     begin(phase) {
-      everyOnFiles(phase, phase.between(3_000, 40_000), ({ id, storage }) => {
+      repeatOnFileStorageNode(phase, phase.between(3_000, 40_000), ({ id, storage }) => {
         phase.state.harmed.add(id);
         atSomeOperation(phase, { storage }, () => {
           phase.note(`io_error: ${id}`);
@@ -94,7 +98,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
     name: "full_disk",
     what: "a disk has no room left for a while (on files)",
     begin(phase) {
-      everyOnFiles(phase, phase.between(3_000, 40_000), ({ id, storage: { vfs } }) => {
+      repeatOnFileStorageNode(phase, phase.between(3_000, 40_000), ({ id, storage: { vfs } }) => {
         vfs.capacityBytes = vfs.usedBytes + Math.floor(phase.between(1, 8_000));
         vfs.isQuota = phase.random() < 0.5;
         phase.note(`full_disk: ${id}`);
@@ -117,7 +121,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
         }
         const { id } = node;
         world.crash(id);
-        const place = damage(phase, node);
+        const place = corruptDisk(phase, node);
         if (place !== null) {
           state.doubtful.add(id);
           state.harmed.add(id);
@@ -132,7 +136,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
     name: "blank_flip",
     what: "bits turn over in room that is written ahead: nobody is harmed (on files)",
     begin(phase) {
-      everyOnFiles(phase, phase.between(3_000, 40_000), ({ id, storage }) => {
+      repeatOnFileStorageNode(phase, phase.between(3_000, 40_000), ({ id, storage }) => {
         phase.world.crash(id);
         const place = storage.files.flipBlankBit(phase.random);
         if (place !== null) {
@@ -153,7 +157,7 @@ export const FAILED_SYNC: FaultClass = {
   name: "failed_sync",
   what: "a sync fails, and what was written is there until the power is cut (on files)",
   begin(phase) {
-    everyOnFiles(phase, phase.between(2_000, 30_000), ({ id, storage }) => {
+    repeatOnFileStorageNode(phase, phase.between(2_000, 30_000), ({ id, storage }) => {
       phase.state.harmed.add(id);
       atSomeOperation(phase, { storage, isSync: true }, () => {
         phase.note(`failed_sync: ${id}`);
@@ -169,7 +173,10 @@ export const FAILED_SYNC: FaultClass = {
  * Corrupts the disk of a node that is down. Returns a description of the corrupt place, or null if
  * the disk holds nothing to corrupt.
  */
-function damage({ random }: FaultPhase, { storage, disk }: SimulatedNode<unknown>): string | null {
+function corruptDisk(
+  { random }: FaultPhase,
+  { storage, disk }: SimulatedNode<unknown>,
+): string | null {
   if (storage instanceof FileStorage) {
     const place = storage.flipBit(random);
     return place === null ? null : `${place.name} at byte ${place.offsetBytes}`;

@@ -23,7 +23,7 @@ export function mayLoseDisk({ world, state }: FaultPhase, id: NodeId): boolean {
  * nodes that hold its whole log must form a majority. Otherwise a node that lacks an acknowledged
  * entry could become leader, and no node could detect that.
  */
-export function mayForget(phase: FaultPhase, id: NodeId): boolean {
+export function mayRollBackDisk(phase: FaultPhase, id: NodeId): boolean {
   const { world, state } = phase;
   if (!mayLoseDisk(phase, id)) return false;
   const { disk } = world.node(id);

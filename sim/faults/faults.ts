@@ -17,7 +17,7 @@ import { WRONG_CLOCK } from "./wrong_clock.ts";
  * The fault classes that `planOf` chooses separately from the others, each with a fixed
  * probability. These choices do not affect a seed's cluster, timing or other faults.
  */
-export const DRAWN_APART: ReadonlySet<FaultClass> = new Set([
+export const SEPARATELY_CHOSEN_FAULTS: ReadonlySet<FaultClass> = new Set([
   FAILED_SYNC,
   SET_BACK,
   RUN_TWICE,
@@ -33,5 +33,5 @@ export const FAULT_CLASSES: readonly FaultClass[] = [
   ...CLUSTER_FAULTS,
   ...IMPOSTOR_FAULTS,
   DEPOSE_LEADER,
-  ...DRAWN_APART,
+  ...SEPARATELY_CHOSEN_FAULTS,
 ];

@@ -7,7 +7,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import type { FaultPhase, World } from "./fault.ts";
 
 /** Returns the leader of the highest term and its configuration, or null if there is no leader. */
-export function inForce(world: World): InForce | null {
+export function findLeaderConfiguration(world: World): LeaderConfiguration | null {
   const [leader] = world.leaders();
   if (leader === undefined) return null;
   const { configuration, configurationIndex } = world.node(leader.id);
@@ -16,7 +16,7 @@ export function inForce(world: World): InForce | null {
 }
 
 /** A leader, and the configuration that it uses. */
-export interface InForce {
+export interface LeaderConfiguration {
   readonly leader: NodeId;
   /** The leader's configuration. */
   readonly members: Configuration;
@@ -38,9 +38,9 @@ export const NODES_MAX = 12;
  * `index`. The members that the change removes or replaces stay in `state.leaving` until the
  * request ends.
  */
-export function request(
+export function requestMembershipChange(
   { world, state, marks }: FaultPhase,
-  { leader, index }: InForce,
+  { leader, index }: LeaderConfiguration,
   change: Partial<MembershipChange>,
 ): void {
   const { remove = [], add = [] } = change;
@@ -91,13 +91,13 @@ export function join(
   phase.note(`membership: ${id} comes${role.replaces === null ? "" : ` for ${role.replaces}`}`);
   world.start(id);
   const ask = () => {
-    const found = inForce(world);
+    const found = findLeaderConfiguration(world);
     if (found?.members.members.some((member) => member.id === id)) return;
     phase.after(2_000, ask);
     if (found === null) return;
     // The member to replace may have left by another change meanwhile.
     const replaces = found.members.voters.includes(role.replaces as NodeId) ? role.replaces : null;
-    request(phase, found, { add: [{ ...world.member(id), ...role, replaces }] });
+    requestMembershipChange(phase, found, { add: [{ ...world.member(id), ...role, replaces }] });
   };
   ask();
 }

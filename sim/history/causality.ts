@@ -18,7 +18,7 @@ import type { Moment } from "./operation.ts";
 import type { WatchedMessage, WatchRecord } from "./watch.ts";
 
 /** An entry of the log, with the revisions of the store after that entry. */
-export interface LogPlace {
+export interface EntryRevisions {
   readonly entry: JournalEntry;
   /** The store's revision after the entry. */
   readonly revision: number;
@@ -30,7 +30,7 @@ export interface LogPlace {
  * A log entry, with the request that must have been sent before any client can see the entry's
  * effect.
  */
-interface Bound extends LogPlace {
+interface CausalBound extends EntryRevisions {
   /**
    * The request sent last, among those of this entry and all earlier ones; null if there is none.
    */
@@ -43,12 +43,12 @@ interface Bound extends LogPlace {
  */
 export function checkCausality(
   history: readonly KvOperation[],
-  places: readonly LogPlace[],
+  places: readonly EntryRevisions[],
   watches: readonly WatchRecord[],
 ): Finding[] {
   const bounds = boundsOf(history, places);
   const byIndex = new Map(bounds.map((bound) => [bound.entry.index, bound]));
-  const placeSeenBy = (operation: KvOperation): Bound | undefined => {
+  const placeSeenBy = (operation: KvOperation): CausalBound | undefined => {
     const applied = appliedOf(operation);
     if (applied !== null) return byIndex.get(applied.index);
     const { outcome } = operation;
@@ -69,9 +69,9 @@ export function checkCausality(
   ];
 }
 
-function checkMessages({ messages, name }: WatchRecord, bounds: readonly Bound[]): Finding[] {
+function checkMessages({ messages, name }: WatchRecord, bounds: readonly CausalBound[]): Finding[] {
   return messages.flatMap((message) => {
-    const seen = placeToldIn(message, bounds);
+    const seen = entryRevealedBy(message, bounds);
     if (!isEarly(message.at, seen)) return [];
     return [{
       rule: HISTORY_RULES.watch,
@@ -81,11 +81,14 @@ function checkMessages({ messages, name }: WatchRecord, bounds: readonly Bound[]
   });
 }
 
-function placeToldIn({ kind, revision }: WatchedMessage, bounds: readonly Bound[]) {
+function entryRevealedBy({ kind, revision }: WatchedMessage, bounds: readonly CausalBound[]) {
   return firstAt(bounds, kind === "compacted" ? "compactRevision" : "revision", revision);
 }
 
-function boundsOf(history: readonly KvOperation[], places: readonly LogPlace[]): Bound[] {
+function boundsOf(
+  history: readonly KvOperation[],
+  places: readonly EntryRevisions[],
+): CausalBound[] {
   const operations = new Map(history.map((operation) => [operation.id, operation]));
   let request: KvOperation | null = null;
   return places.map((place) => {
@@ -98,7 +101,7 @@ function boundsOf(history: readonly KvOperation[], places: readonly LogPlace[]):
 }
 
 /** The revisions of a store that has applied no entry. */
-const BEGINNING = { revision: 1, compactRevision: 0 } as const;
+const INITIAL_REVISIONS = { revision: 1, compactRevision: 0 } as const;
 
 /**
  * Returns the first entry after which the revision named by `which` is at least `least`. Returns
@@ -106,11 +109,11 @@ const BEGINNING = { revision: 1, compactRevision: 0 } as const;
  * only grow, so the search is binary.
  */
 function firstAt(
-  bounds: readonly Bound[],
+  bounds: readonly CausalBound[],
   which: "revision" | "compactRevision",
   least: number,
-): Bound | undefined {
-  if (least <= BEGINNING[which]) return undefined;
+): CausalBound | undefined {
+  if (least <= INITIAL_REVISIONS[which]) return undefined;
   let [from, to] = [0, bounds.length];
   while (from < to) {
     const middle = (from + to) >> 1;
@@ -120,12 +123,12 @@ function firstAt(
   return bounds[from];
 }
 
-function isEarly(seenAt: Moment | null, place: Bound | undefined): place is Bound {
+function isEarly(seenAt: Moment | null, place: CausalBound | undefined): place is CausalBound {
   if (seenAt === null || place === undefined || place.request === null) return false;
   return seenAt.order < place.request.invoked.order;
 }
 
-function seenTooEarly({ entry, request }: Bound): string {
+function seenTooEarly({ entry, request }: CausalBound): string {
   const { index, command } = entry;
   const later = request === null || request.id === entry.operation
     ? "it was asked for"

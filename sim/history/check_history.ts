@@ -129,7 +129,7 @@ export function checkHistory(
   const vacuous = checkMinimum(history, limits.minimum ?? { commands: 1, reads: 1 });
   const { journal } = account;
   const told = journal === undefined ? history : resolveUnknownOutcomes(history, journal);
-  const parts = checkParts(told, limits);
+  const parts = checkEachKey(told, limits);
   const log = checkLog(account);
   const findings = [
     ...vacuous,
@@ -188,7 +188,7 @@ function checkLog(
 }
 
 /** Searches for a linearization of the operations on each key. */
-function checkParts(
+function checkEachKey(
   history: readonly KvOperation[],
   limits: SearchLimits,
 ): PartialReport & { readonly keysSearched: number } {

@@ -28,7 +28,7 @@ export function describeOperation(operation: KvOperation): string {
 
 /** Describes a command or a read in one line of text for a person. */
 export function describeRequest(request: KvRequest): string {
-  if (request.kind !== "read") return `${describeCommand(request)}${describeName(request)}`;
+  if (request.kind !== "read") return `${describeCommand(request)}${describeRetryKey(request)}`;
   const { revision, isLinearizable, limit } = request;
   const at = revision === null ? "" : ` at revision ${revision}`;
   const isWhole = limit === Infinity || request.end === keyAfter(request.start);
@@ -50,10 +50,10 @@ export function describeOutcome({ outcome }: KvOperation): string {
 
 /** Describes the result of a command in one line of text for a person. */
 export function describeResult(result: CommandResult): string {
-  return `${describeFirst(result)}${isRepeated(result) ? " (replayed)" : ""}`;
+  return `${describeOriginalResult(result)}${isRepeated(result) ? " (replayed)" : ""}`;
 }
 
-function describeFirst(result: CommandResult): string {
+function describeOriginalResult(result: CommandResult): string {
   switch (result.kind) {
     case "committed": {
       const { revision, succeeded, results } = result;
@@ -85,7 +85,7 @@ function describeResponse(answer: KvAnswer): string {
   return `revision ${answer.revision}${by}: ${shown}`;
 }
 
-function describeName(command: Command): string {
+function describeRetryKey(command: Command): string {
   const once = "once" in command ? command.once : undefined;
   if (once === undefined) return "";
   return "session" in once

@@ -32,7 +32,7 @@ export function checkAttribution(
   const ids = new Set(history.map(({ id }) => id));
   const phantoms = journal.filter(({ operation }) => operation !== null && !ids.has(operation));
   return [
-    ...phantoms.map(phantom),
+    ...phantoms.map(unrequestedEntryFinding),
     ...history.flatMap((operation) => {
       if (commandOf(operation) === null) return [];
       const entries = byOperation.get(operation.id) ?? [];
@@ -45,7 +45,7 @@ export function checkAttribution(
   ];
 }
 
-function phantom({ index, command, result }: JournalEntry): Finding {
+function unrequestedEntryFinding({ index, command, result }: JournalEntry): Finding {
   return {
     rule: HISTORY_RULES.phantom,
     evidence: `Nobody asked for what stands at ${index} of the log: ${describeRequest(command)} ` +

@@ -12,7 +12,7 @@
  * A leader's timestamp is used as the store's date if it differs by at most this much from the date
  * that a quorum's clocks gave (see `set`).
  */
-const TRUST_MS = 3_000;
+const LEADER_DATE_TOLERANCE_MS = 3_000;
 
 /** The model store's two times as of the last entry: log time for leases, and the date for tokens. */
 export class ModelClock {
@@ -32,12 +32,12 @@ export class ModelClock {
 
   /**
    * The store's date, in milliseconds since 1970: the last entry's timestamp, unless that is more
-   * than `TRUST_MS` away from the quorum's date, which then takes its place.
+   * than `LEADER_DATE_TOLERANCE_MS` away from the quorum's date, which then takes its place.
    */
   get dateMs(): number {
     const { timeMs } = this.#last;
     const quorumMs = this.#quorumMs ?? timeMs;
-    return Math.abs(quorumMs - timeMs) > TRUST_MS ? quorumMs : timeMs;
+    return Math.abs(quorumMs - timeMs) > LEADER_DATE_TOLERANCE_MS ? quorumMs : timeMs;
   }
 
   /** Advances the clock to the next entry, given that entry's term and timestamp. */

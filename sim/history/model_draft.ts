@@ -155,7 +155,7 @@ export class ReferenceDraft {
       case "increment":
         return this.#increment(operation);
       case "get":
-        return { kind: "get", record: this.#shown(this.#get(operation.key)) };
+        return { kind: "get", record: this.#countInResponse(this.#get(operation.key)) };
       case "range": {
         const { limit, descending, keysOnly, countOnly } = operation;
         const found = this.#range(operation);
@@ -163,7 +163,7 @@ export class ReferenceDraft {
         if (countOnly) return { kind: "range", records: [], count, more: false, keysOnly };
         const page = (descending ? found.toReversed() : found).slice(0, limit)
           .map((record) => keysOnly ? { ...record, value: NO_BYTES } : record);
-        for (const record of page) this.#shown(record);
+        for (const record of page) this.#countInResponse(record);
         return { kind: "range", records: page, count, more: count > limit, keysOnly };
       }
       case "delete":
@@ -185,7 +185,7 @@ export class ReferenceDraft {
     const lease = this.#leaseFor(operation, before);
     if (typeof lease === "string") return lease;
     const place = this.#write(key, { value, encoding, ...lease });
-    const shown = prevKv === true ? { prevKv: this.#shown(before) } : {};
+    const shown = prevKv === true ? { prevKv: this.#countInResponse(before) } : {};
     return { kind: "put", ...place, ...lease, ...shown };
   }
 
@@ -259,7 +259,7 @@ export class ReferenceDraft {
     for (const { key } of found) this.written.set(key, null);
     const deleted = found.length;
     if (prevKv !== true) return { kind: "delete", deleted };
-    for (const record of found) this.#shown(record);
+    for (const record of found) this.#countInResponse(record);
     return { kind: "delete", deleted, prevKvs: found };
   }
 
@@ -280,7 +280,7 @@ export class ReferenceDraft {
   }
 
   /** Counts a record against the limits of the response, and returns it. */
-  #shown(record: KvRecord | null): KvRecord | null {
+  #countInResponse(record: KvRecord | null): KvRecord | null {
     if (record === null) return null;
     this.#used.answerRecords++;
     this.#used.answerBytes += record.key.length + record.value.length;

@@ -98,9 +98,9 @@ export class EtcdDraft {
       case "range":
         return this.#read(operation);
       case "delete_range": {
-        const found = this.#present(operation);
+        const found = this.#currentRecords(operation);
         for (const { key } of found) this.written.set(key, null);
-        const prevKvs = operation.prevKv === true ? { prevKvs: this.#shown(found) } : {};
+        const prevKvs = operation.prevKv === true ? { prevKvs: this.#countInResponse(found) } : {};
         return { kind: "delete", deleted: found.length, ...prevKvs };
       }
     }
@@ -116,13 +116,17 @@ export class EtcdDraft {
     const lease = leaseFieldsOf(this.#store, put.ignoreLease ? before!.lease : put.lease);
     this.written.set(key, { key, value, encoding, ...place, ...lease });
     if (!put.prevKv) return { kind: "put", ...place };
-    return { kind: "put", ...place, prevKv: this.#shown(before ? [before] : [])[0] ?? null };
+    return {
+      kind: "put",
+      ...place,
+      prevKv: this.#countInResponse(before ? [before] : [])[0] ?? null,
+    };
   }
 
   #read(range: EtcdRange): OperationResult {
     const { revision, sortTarget, sortOrder, keysOnly, filter } = range;
     const limit = range.limit || Infinity;
-    const all = revision === 0 ? this.#present(range) : this.#store.range(range, revision);
+    const all = revision === 0 ? this.#currentRecords(range) : this.#store.range(range, revision);
     const result = { kind: "range", count: all.length, keysOnly } as const;
     if (range.countOnly) return { ...result, records: [], more: false };
     const passed = filter === null
@@ -135,11 +139,11 @@ export class EtcdDraft {
       const [left, right] = [propertyOf(a, sortTarget), propertyOf(b, sortTarget)];
       return (left < right ? -1 : left > right ? 1 : 0) * (sortOrder === "descend" ? -1 : 1);
     }).slice(0, limit).map((each) => keysOnly ? { ...each, value: new Uint8Array(0) } : each);
-    return { ...result, records: this.#shown(records), more: passed.length > limit };
+    return { ...result, records: this.#countInResponse(records), more: passed.length > limit };
   }
 
   /** Returns the records of a range, including the changes that the transaction has made so far. */
-  #present(range: KeyRange): KvRecord[] {
+  #currentRecords(range: KeyRange): KvRecord[] {
     return [...new Map([...this.#store.records, ...this.written]).values()]
       .filter((record) => record !== null)
       .filter(({ key }) => isWithin(range, key))
@@ -147,7 +151,7 @@ export class EtcdDraft {
   }
 
   /** Counts records against the limit of the response, and returns them. */
-  #shown(records: KvRecord[]): KvRecord[] {
+  #countInResponse(records: KvRecord[]): KvRecord[] {
     for (const { key, value } of records) {
       this.#responseBytes += ETCD_LIMITS.recordBytes + key.length + value.length;
     }

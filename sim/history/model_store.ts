@@ -48,7 +48,7 @@ import {
   type ReferenceExpiry,
   refusedFor,
 } from "./model_results.ts";
-import { ReferenceMemory } from "./reference_memory.ts";
+import { ModelResponseCache } from "./reference_memory.ts";
 import { isRelated } from "./key_model.ts";
 
 /** Once an entry has expired this many leases and keys, it leaves the rest to later entries. */
@@ -96,7 +96,7 @@ export class ModelStore {
    */
   readonly passedDeadlines: (ReferenceLease & { readonly index: number })[] = [];
   readonly #versions = new Map<Key, { readonly revision: number; record: KvRecord | null }[]>();
-  readonly #memory = new ReferenceMemory();
+  readonly #memory = new ModelResponseCache();
   #version = STATE_VERSIONS.first;
   #etcdCompaction = 0;
 
@@ -138,7 +138,9 @@ export class ModelStore {
     const token = auth.tokenOf(credential, this.#tokenDateMs);
     const author = { timeMs: this.clock.dateMs, token: token?.name ?? "", address, requestId };
     const result = this.#denialOf(command, token) ?? this.#executeOnce(entry, credential);
-    this.audit = wasAudited || auth.isAudited ? this.#record(author, { first, expired }) : null;
+    this.audit = wasAudited || auth.isAudited
+      ? this.#recordAudit(author, { first, expired })
+      : null;
     if (!auth.isAudited) this.authors.clear();
     return result;
   }
@@ -214,7 +216,7 @@ export class ModelStore {
    * Updates `authors`, and returns the audit record of the revisions after `first`. A deletion in a
    * revision up to `expired` counts as an expiry, and a later one as the work of the command.
    */
-  #record(
+  #recordAudit(
     author: Author,
     { first, expired }: { readonly first: number; readonly expired: number },
   ): AuditRecord {
@@ -301,7 +303,7 @@ export class ModelStore {
     if (typeof outcome === "string") return { kind: "refused", reason: outcome };
     this.leaseLast = draft.leaseLast;
     for (const lease of draft.granted) this.leases.set(lease.id, lease);
-    this.#settle(draft.written);
+    this.#commitWrites(draft.written);
     const { succeeded, results } = outcome;
     return { kind: "committed", revision: this.revision, succeeded, results };
   }
@@ -312,7 +314,7 @@ export class ModelStore {
       const draft = new EtcdDraft(this);
       const outcome = draft.execute(command);
       if (typeof outcome === "string") return refusedFor(outcome);
-      if (draft.written.size > 0) this.#settle(draft.written);
+      if (draft.written.size > 0) this.#commitWrites(draft.written);
       return { ...outcome, kind: "committed", revision: this.revision };
     }
     const { revision: target } = command;
@@ -356,7 +358,7 @@ export class ModelStore {
   }
 
   /** Commits the writes of a transaction as the next revision. */
-  #settle(written: ReadonlyMap<Key, KvRecord | null>): void {
+  #commitWrites(written: ReadonlyMap<Key, KvRecord | null>): void {
     this.revision++;
     const left = [...written].map(([key, record]) => {
       const lease = this.records.get(key)?.lease;

@@ -140,7 +140,7 @@ function requestOf(
   key: Key,
 ): KeyRequest {
   const { compares = [], operations, otherwise = [] } = branches;
-  const own = compares.filter((compare) => isKnownTo(compare, key));
+  const own = compares.filter((compare) => canKeyModelEvaluate(compare, key));
   const steps = (all: readonly Step[], isTaken: boolean) =>
     all.flatMap((step, place) => stepOf(step, isTaken ? answer?.results[place] : undefined, key));
   return {
@@ -177,7 +177,7 @@ function stepOf(step: Step, result: OperationResult | undefined, key: Key): KeyS
   }
 }
 
-function isKnownTo(compare: Compare, key: Key): boolean {
+function canKeyModelEvaluate(compare: Compare, key: Key): boolean {
   const isOwn = isOneKey(compare) && compare.start === key;
   return isOwn && ["value", "version", "count"].includes(compare.target);
 }

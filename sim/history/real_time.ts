@@ -29,7 +29,7 @@ export interface ObservedRevision {
 }
 
 /** The highest log index or revision that any client has seen so far. */
-interface Floor {
+interface HighestSeen {
   readonly value: number;
   /** The operation whose response contained the value, or null if the value came from elsewhere. */
   readonly by: KvOperation | null;
@@ -44,9 +44,9 @@ export function checkRealTime(
   observations: readonly ObservedRevision[] = [],
 ): Finding[] {
   const findings: Finding[] = [];
-  let index: Floor = { value: 0, by: null };
-  let revision: Floor = { value: 0, by: null };
-  const floors = new Map<number, { readonly index: Floor; readonly revision: Floor }>();
+  let index: HighestSeen = { value: 0, by: null };
+  let revision: HighestSeen = { value: 0, by: null };
+  const floors = new Map<number, { readonly index: HighestSeen; readonly revision: HighestSeen }>();
   for (const { operation, observation, isEnd } of momentsOf(history, observations)) {
     if (operation === null) {
       if (observation > revision.value) revision = { value: observation, by: null };
@@ -69,7 +69,7 @@ export function checkRealTime(
   return findings;
 }
 
-function checkIndex(operation: KvOperation, floor: Floor): Finding[] {
+function checkIndex(operation: KvOperation, floor: HighestSeen): Finding[] {
   const { outcome } = operation;
   if (outcome.kind !== "answered" || outcome.answer.kind !== "applied") return [];
   if (outcome.answer.index > floor.value) return [];
@@ -79,7 +79,7 @@ function checkIndex(operation: KvOperation, floor: Floor): Finding[] {
   })];
 }
 
-function checkRevision(operation: KvOperation, floor: Floor): Finding[] {
+function checkRevision(operation: KvOperation, floor: HighestSeen): Finding[] {
   const { outcome, request } = operation;
   if (outcome.kind !== "answered") return [];
   const { answer } = outcome;
@@ -103,7 +103,7 @@ function checkRevision(operation: KvOperation, floor: Floor): Finding[] {
 function findingOf(
   rule: string,
   operation: KvOperation,
-  { floor, what }: { readonly floor: Floor; readonly what: string },
+  { floor, what }: { readonly floor: HighestSeen; readonly what: string },
 ): Finding {
   const by = floor.by === null ? [] : [floor.by];
   return {

@@ -33,7 +33,7 @@ interface ReferenceSession {
 const OVERHEAD_BYTES = { session: 2_048, reply: 512 };
 
 /** The sessions, idempotency keys and cached responses of the model store. */
-export class ReferenceMemory {
+export class ModelResponseCache {
   readonly #sessions = new Map<number, ReferenceSession>();
   readonly #keys = new Map<string, CachedWrite>();
   /** An upper bound of the memory that all sessions have used so far, in bytes. */

@@ -15,7 +15,7 @@
 // - The replay stops at the first difference, since the two stores may differ from then on.
 
 import type { CommandResult } from "@raftkv/core/kv";
-import type { LogPlace } from "./causality.ts";
+import type { EntryRevisions } from "./causality.ts";
 import { describeOperation, describeRequest, describeResult } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import type { JournalEntry } from "./journal.ts";
@@ -27,7 +27,7 @@ export interface Replay {
   /** The model store after the replay, which stops at the first difference. */
   readonly store: ModelStore;
   /** The model store's revisions after each entry before the first difference. */
-  readonly places: readonly LogPlace[];
+  readonly places: readonly EntryRevisions[];
   /** The first difference, if there is one. Later entries are not compared. */
   readonly findings: readonly Finding[];
 }
@@ -35,7 +35,7 @@ export interface Replay {
 /** Applies the journal to a new model store, until a result or an audit record differs. */
 export function replay(journal: readonly JournalEntry[]): Replay {
   const store = new ModelStore();
-  const places: LogPlace[] = [];
+  const places: EntryRevisions[] = [];
   let index = 0;
   for (const entry of journal) {
     if (entry.index <= index) {

@@ -12,9 +12,9 @@ export function timelinePage(
   findings: readonly Finding[],
 ): string {
   const accused = new Set(findings.flatMap(({ operations }) => operations));
-  const shown = aroundAccused(history, accused);
+  const shown = selectShownOperations(history, accused);
   const lanes = [...Map.groupBy(shown, ({ client }) => client)].sort(([a], [b]) => a < b ? -1 : 1);
-  const places = placesOf(shown);
+  const places = assignColumns(shown);
   const left = history.length - shown.length;
   return `<!doctype html>
 <html lang="en">
@@ -37,7 +37,7 @@ ${lanes.map(([client, operations]) => laneOf(client, { operations, accused, plac
  * Selects the operations to draw. A short history is drawn in full. For a long one, it selects the
  * operations that findings name (`accused`), those that overlap them, and a few earlier ones.
  */
-function aroundAccused(
+function selectShownOperations(
   history: readonly KvOperation[],
   accused: ReadonlySet<number>,
 ): readonly KvOperation[] {
@@ -59,7 +59,7 @@ function aroundAccused(
  * Assigns a column to each moment, by its `order`. Consecutive moments get adjacent columns,
  * however much time lies between them.
  */
-function placesOf(shown: readonly KvOperation[]): ReadonlyMap<number, number> {
+function assignColumns(shown: readonly KvOperation[]): ReadonlyMap<number, number> {
   const orders = shown.flatMap(({ invoked, ended }) =>
     ended === null ? [invoked.order] : [invoked.order, ended.order]
   );

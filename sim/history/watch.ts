@@ -69,7 +69,7 @@ export type WatchedMessage =
 export function checkWatch(watch: WatchRecord, store: ModelStore): Finding[] {
   let next = watch.revision;
   for (const [place, message] of watch.messages.entries()) {
-    const fault = faultOf(message, { watch, store, next });
+    const fault = describeViolation(message, { watch, store, next });
     if (fault !== null) return [findingOf(watch, { fault, place })];
     next = Math.max(next, message.revision + 1);
   }
@@ -94,7 +94,10 @@ interface ExpectedPosition {
   readonly next: number;
 }
 
-function faultOf(message: WatchedMessage, { watch, store, next }: ExpectedPosition): string | null {
+function describeViolation(
+  message: WatchedMessage,
+  { watch, store, next }: ExpectedPosition,
+): string | null {
   const { kind, revision } = message;
   if (revision > store.revision) return `it speaks of revision ${revision}, which never was`;
   if (kind === "compacted") {

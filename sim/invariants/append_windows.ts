@@ -38,7 +38,7 @@ interface Sent {
 export class AppendWindows implements Rule {
   readonly #windows: FlowControlOptions;
   /** The consecutive appends that are not acknowledged, by sender and then by receiver. */
-  readonly #underWay = new Map<NodeId, Map<NodeId, readonly Sent[]>>();
+  readonly #inFlight = new Map<NodeId, Map<NodeId, readonly Sent[]>>();
 
   constructor(windows: FlowControlOptions) {
     this.#windows = windows;
@@ -62,7 +62,7 @@ export class AppendWindows implements Rule {
       "I37 windows are bounded: an append has no more bytes than it may, or one entry",
       () => ({ id, to, bytes, entries: entries.length }),
     );
-    const before = this.#underWay.get(id)?.get(to) ?? [];
+    const before = this.#inFlight.get(id)?.get(to) ?? [];
     // An append that goes back or is empty is a probe. The appends before it count as lost.
     const { lastIndex, term: lastTerm } = before.at(-1) ?? {};
     const isNext = entries.length > 0 && lastIndex === previous.index && lastTerm === term;
@@ -79,14 +79,14 @@ export class AppendWindows implements Rule {
   }
 
   onReceived({ id }: ObservableNode, from: NodeId, message: Message): void {
-    const underWay = this.#underWay.get(id)?.get(from);
+    const underWay = this.#inFlight.get(id)?.get(from);
     const hasUpTo = arrivedBy(message);
     if (hasUpTo === null || underWay === undefined) return;
     this.#note(id, from, underWay.filter(({ lastIndex }) => lastIndex > hasUpTo));
   }
 
   onCrashed(id: NodeId): void {
-    this.#underWay.delete(id);
+    this.#inFlight.delete(id);
   }
 
   onPosted({ id }: ObservableNode, to: NodeId, { length }: Uint8Array): void {
@@ -98,8 +98,8 @@ export class AppendWindows implements Rule {
   }
 
   #note(id: NodeId, to: NodeId, underWay: readonly Sent[]): void {
-    const windows = this.#underWay.get(id) ?? new Map<NodeId, readonly Sent[]>();
-    this.#underWay.set(id, windows.set(to, underWay));
+    const windows = this.#inFlight.get(id) ?? new Map<NodeId, readonly Sent[]>();
+    this.#inFlight.set(id, windows.set(to, underWay));
   }
 }
 

@@ -14,7 +14,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import type { FollowerResponses } from "./follower_responses.ts";
 import type { Rule, Step } from "./rule.ts";
 
-const LACKING_MAX = 1_000;
+const LAG_ENTRIES_MAX = 1_000;
 
 /** Checks that a new voter has caught up (I16). */
 export class CaughtUpVoters implements Rule {
@@ -51,7 +51,7 @@ export class CaughtUpVoters implements Rule {
       const lacking = now.configurationIndex - 1 - (responses?.upTo ?? 0);
       invariant(
         responses?.hasAccepted === true && nowMs - responses.atMs < this.#timeoutMs &&
-          lacking <= LACKING_MAX,
+          lacking <= LAG_ENTRIES_MAX,
         "I16 configurations: who comes to vote has caught up",
         () => ({ leader: id, term, voter, lacking, responses, nowMs }),
       );

@@ -76,7 +76,7 @@ export class Configurations implements Rule {
       detail,
     );
     invariant(
-      doQuorumsMeet(before.configuration, now.configuration),
+      doQuorumsIntersect(before.configuration, now.configuration),
       "I16 configurations: any quorum of one configuration meets any quorum of the next",
       detail,
     );
@@ -105,7 +105,7 @@ export class Configurations implements Rule {
 }
 
 /** Whether every quorum of one configuration shares a member with every quorum of the other. */
-function doQuorumsMeet(a: Configuration, b: Configuration): boolean {
+function doQuorumsIntersect(a: Configuration, b: Configuration): boolean {
   const ids = [...new Set([a, b].flatMap((each) => [...each.voters, ...each.votersOutgoing]))];
   for (let chosen = 0; chosen < 1 << ids.length; chosen++) {
     const inside = new Set(ids.filter((_, at) => (chosen >> at) & 1));

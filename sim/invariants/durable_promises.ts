@@ -21,18 +21,18 @@ export class DurablePromises implements Rule {
   onSent(node: ObservableNode, { message }: Envelope): void {
     switch (message.type) {
       case "append_accepted":
-        demandDurable(node, message.matchIndex, "entries are durable before they are acknowledged");
-        return demandWhole(node, message.matchIndex, "nothing lost is acknowledged");
+        assertDurable(node, message.matchIndex, "entries are durable before they are acknowledged");
+        return assertNoLostEntries(node, message.matchIndex, "nothing lost is acknowledged");
       case "vote_request":
-        demandDurable(
+        assertDurable(
           node,
           message.last.index,
           "a candidate's log is durable before it is boasted of",
         );
-        return demandWhole(node, message.last.index, "who lost entries does not campaign");
+        return assertNoLostEntries(node, message.last.index, "who lost entries does not campaign");
       case "snapshot_response":
         if (!message.installed) return;
-        return demandDurable(
+        return assertDurable(
           node,
           message.index,
           "a snapshot is durable before it is acknowledged",
@@ -43,7 +43,7 @@ export class DurablePromises implements Rule {
 }
 
 /** Checks that no entry between the node's snapshot and `index` was lost to disk corruption. */
-function demandWhole(node: ObservableNode, index: LogIndex, what: string): void {
+function assertNoLostEntries(node: ObservableNode, index: LogIndex, what: string): void {
   const { disk, id } = node;
   const covered = Math.max(disk.baseIndex, disk.snapshotIndex, node.status()?.snapshotIndex ?? 0);
   for (let at = covered + 1 as LogIndex; at <= index; at++) {
@@ -55,7 +55,7 @@ function demandWhole(node: ObservableNode, index: LogIndex, what: string): void 
   }
 }
 
-function demandDurable({ id, disk }: ObservableNode, index: LogIndex, what: string): void {
+function assertDurable({ id, disk }: ObservableNode, index: LogIndex, what: string): void {
   invariant(index <= disk.lastIndex, `I19 durable before promised: ${what}`, () => ({
     id,
     index,

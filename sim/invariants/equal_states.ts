@@ -24,12 +24,12 @@ import type { Rule, Step } from "./rule.ts";
  * State hashes are compared at every index that is a multiple of this. That is enough, because a
  * hash covers all earlier entries.
  */
-const HASHED_ENTRIES = 8;
+const HASH_CHECK_INTERVAL_ENTRIES = 8;
 
 /** Compares the hashes, snapshots and revisions of all state machines (I13, I26). */
 export class EqualStates implements Rule {
   readonly #node: (id: NodeId) => ObservableNode | undefined;
-  readonly #isExcused: () => boolean;
+  readonly #mayStatesDiffer: () => boolean;
   readonly #hashes = new Map<LogIndex, string>();
   readonly #revisions = new Map<LogIndex, number>();
   readonly #digests = new Map<LogIndex, string>();
@@ -37,19 +37,19 @@ export class EqualStates implements Rule {
   readonly #ahead = new Map<NodeId, LogIndex>();
 
   /**
-   * @param isExcused Returns whether a test has made a state wrong on purpose, which turns the
+   * @param mayStatesDiffer Returns whether a test has made a state wrong on purpose, which turns the
    * checks off.
    */
   constructor(
     node: (id: NodeId) => ObservableNode | undefined,
-    isExcused: () => boolean = () => false,
+    mayStatesDiffer: () => boolean = () => false,
   ) {
     this.#node = node;
-    this.#isExcused = isExcused;
+    this.#mayStatesDiffer = mayStatesDiffer;
   }
 
   onCarriedOut(id: NodeId, { index }: Entry): void {
-    if (index % HASHED_ENTRIES !== 0 || this.#isExcused()) return;
+    if (index % HASH_CHECK_INTERVAL_ENTRIES !== 0 || this.#mayStatesDiffer()) return;
     const hash = this.#node(id)?.stateHash ?? null;
     if (hash === null) return;
     const known = this.#hashes.get(index) ?? hash;
@@ -62,7 +62,7 @@ export class EqualStates implements Rule {
   }
 
   onSnapshot({ id }: ObservableNode, { last: { index }, digest }: SnapshotMeta): void {
-    if (this.#isExcused()) return;
+    if (this.#mayStatesDiffer()) return;
     const known = this.#digests.get(index) ?? digest;
     invariant(
       known === digest,
@@ -73,7 +73,7 @@ export class EqualStates implements Rule {
   }
 
   onInstalled({ id }: ObservableNode, { last: { index }, digest }: SnapshotMeta): void {
-    if (this.#isExcused()) return;
+    if (this.#mayStatesDiffer()) return;
     invariant(
       (this.#digests.get(index) ?? digest) === digest,
       "I13 equal states: a snapshot that is installed is one that was made",
@@ -88,7 +88,7 @@ export class EqualStates implements Rule {
 
   onStepped({ now: { status }, before }: Step): void {
     const { appliedIndex, revision, id } = status;
-    if (appliedIndex < (this.#ahead.get(id) ?? 0) || this.#isExcused()) return;
+    if (appliedIndex < (this.#ahead.get(id) ?? 0) || this.#mayStatesDiffer()) return;
     this.#ahead.delete(id);
     invariant(
       before === null || revision >= before.status.revision,

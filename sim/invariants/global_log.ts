@@ -62,7 +62,7 @@ export class GlobalLog {
 
   /** Returns the entry that was written at a position, or undefined. */
   written(index: LogIndex, term: Term): WrittenEntry | undefined {
-    return this.#written.get(placeOf(index, term));
+    return this.#written.get(positionKeyOf(index, term));
   }
 
   /**
@@ -83,7 +83,7 @@ export class GlobalLog {
 
   /** Records an entry that has reached a disk for the first time. */
   write(entry: Entry, previousTerm: Term | null): void {
-    this.#written.set(placeOf(entry.index, entry.term), { entry, previousTerm });
+    this.#written.set(positionKeyOf(entry.index, entry.term), { entry, previousTerm });
   }
 
   /** Records that the leader of term `by` has committed the next entry, which is of `term`. */
@@ -96,6 +96,6 @@ export class GlobalLog {
   }
 }
 
-function placeOf(index: LogIndex, term: Term): number {
+function positionKeyOf(index: LogIndex, term: Term): number {
   return term * 0x1_0000_0000 + index;
 }

@@ -26,10 +26,10 @@ import type { Rule } from "./rule.ts";
 export class Identities implements Rule {
   readonly #directories = new Map<NodeId, string>();
   /** The voters of the first configuration. It is null until a node has started. */
-  #founders: readonly NodeId[] | null = null;
+  #initialVoters: readonly NodeId[] | null = null;
 
   onStarted({ configuration, id, incarnation }: ObservableNode): void {
-    this.#founders ??= configuration?.voters ?? [];
+    this.#initialVoters ??= configuration?.voters ?? [];
     const known = this.#directories.get(id) ?? incarnation;
     const isTaken = [...this.#directories].some(([other, each]) => {
       return other !== id && each === incarnation;
@@ -77,6 +77,6 @@ export class Identities implements Rule {
   }
 
   #isNewVoter({ voters }: Configuration, id: NodeId): boolean {
-    return voters.includes(id) && this.#founders?.includes(id) === false;
+    return voters.includes(id) && this.#initialVoters?.includes(id) === false;
   }
 }

@@ -30,7 +30,7 @@ interface ReceivedTerm {
   /** The highest term that the node may enter without campaigning. */
   term: Term;
   /** The highest term in which a leader has asked the node to campaign, with `timeout_now`. */
-  called: Term;
+  transferTerm: Term;
   /** The peers that have granted the node a pre-vote, by term. */
   readonly encouragedBy: Map<Term, Set<NodeId>>;
 }
@@ -46,7 +46,7 @@ export class JustifiedTermChanges implements Rule {
 
   onStarted(node: ObservableNode): void {
     const term = node.status()?.term ?? 0 as Term;
-    this.#received.set(node.id, { term, called: term, encouragedBy: new Map() });
+    this.#received.set(node.id, { term, transferTerm: term, encouragedBy: new Map() });
   }
 
   onCrashed(id: NodeId): void {
@@ -61,15 +61,17 @@ export class JustifiedTermChanges implements Rule {
     }
     if (isReplicaMessage(message)) return;
     const { term } = message;
-    if (message.type === "timeout_now") received.called = later(received.called, term + 1 as Term);
+    if (message.type === "timeout_now") {
+      received.transferTerm = later(received.transferTerm, term + 1 as Term);
+    }
     if (message.type === "pre_vote_response" && message.granted) {
       const voters = received.encouragedBy.get(term) ?? new Set();
       received.encouragedBy.set(term, voters.add(from));
-    } else if (this.#mustFollow(node, message)) received.term = later(received.term, term);
+    } else if (this.#mayEnterTermOf(node, message)) received.term = later(received.term, term);
   }
 
   /** Whether receiving `message` allows the node to enter the message's term. */
-  #mustFollow(node: ObservableNode, message: RaftMessage): boolean {
+  #mayEnterTermOf(node: ObservableNode, message: RaftMessage): boolean {
     if (message.type === "pre_vote_request") return false;
     if (message.type !== "vote_request" || message.transfer) return true;
     return this.#contact.leaderOf(node) === null;
@@ -84,7 +86,8 @@ export class JustifiedTermChanges implements Rule {
       return configuration !== undefined && isQuorum(configuration, encouragedBy);
     };
     invariant(
-      term === received.called || hasQuorum(before?.configuration) || hasQuorum(now.configuration),
+      term === received.transferTerm || hasQuorum(before?.configuration) ||
+        hasQuorum(now.configuration),
       "I40 no leader is deposed without cause: who campaigns has a quorum's pre-votes, or was asked to",
       () => ({ id: node.id, term, encouragedBy: [...encouragedBy], received: received.term }),
     );

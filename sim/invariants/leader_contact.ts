@@ -49,7 +49,7 @@ export class LeaderContact implements Rule {
    * Whether a node may refuse to support another candidate: it leads, has heard from a leader
    * within the shortest election timeout, or may have to protect a leader's lease.
    */
-  isLoyal(node: ObservableNode): boolean {
+  mayRefuseCandidates(node: ObservableNode): boolean {
     return node.status()?.role === "leader" || this.#heardWithin(node, this.#timeoutMs) !== null ||
       this.#mayWithholdVote(node);
   }

@@ -71,22 +71,22 @@ export class LostAppends implements Rule {
     switch (message.type) {
       case "append_accepted":
         if (message.matchIndex > sent.acknowledged) sent.acknowledged = message.matchIndex;
-        breakSilence(sent, nowMs);
+        restartWait(sent, nowMs);
         break;
       case "append_rejected":
       case "snapshot_response":
-        breakSilence(sent, nowMs);
+        restartWait(sent, nowMs);
         break;
       case "heartbeat_response":
         sent.isOwed = sent.acknowledged < sent.end && nowMs - sent.quietSinceMs > this.#timeoutMs &&
-          this.#isFed(node, from, sent);
+          this.#needsNoSnapshot(node, from, sent);
         break;
       default:
     }
   }
 
   /** Whether a follower is a member that certainly needs no snapshot. */
-  #isFed(node: ObservableNode, follower: NodeId, { acknowledged }: Sent): boolean {
+  #needsNoSnapshot(node: ObservableNode, follower: NodeId, { acknowledged }: Sent): boolean {
     const snapshotIndex = node.status()?.snapshotIndex ?? Infinity;
     const members = node.configuration?.members ?? [];
     return acknowledged > snapshotIndex && members.some(({ id }) => id === follower);
@@ -96,7 +96,7 @@ export class LostAppends implements Rule {
     const { kind } = input;
     if (kind !== "peer_up" && kind !== "peer_down" && kind !== "part_arrived") return;
     const sent = this.#sent.get(id)?.get(input.peer);
-    if (sent !== undefined) breakSilence(sent, clock.monotonicMs);
+    if (sent !== undefined) restartWait(sent, clock.monotonicMs);
   }
 
   onCycle({ id }: ObservableNode, { role, term }: NodeStatus): void {
@@ -121,7 +121,7 @@ export class LostAppends implements Rule {
   }
 }
 
-function breakSilence(sent: Sent, nowMs: number): void {
+function restartWait(sent: Sent, nowMs: number): void {
   sent.quietSinceMs = nowMs;
   sent.isOwed = false;
 }

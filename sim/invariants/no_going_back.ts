@@ -17,18 +17,18 @@ import type { Rule } from "./rule.ts";
 export class NoGoingBack implements Rule {
   readonly #globalLog: GlobalLog;
   /** The index that each node must have applied after its start before it may serve stale reads. */
-  readonly #owed = new Map<NodeId, number>();
+  readonly #requiredIndexes = new Map<NodeId, number>();
 
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
   }
 
   onStarted({ id, disk }: ObservableNode): void {
-    this.#owed.set(id, disk.lastApplied?.index ?? this.#globalLog.committedIndex);
+    this.#requiredIndexes.set(id, disk.lastApplied?.index ?? this.#globalLog.committedIndex);
   }
 
   onCycle({ id, replica, disk }: ObservableNode, { appliedIndex }: NodeStatus): void {
-    const owed = this.#owed.get(id) ?? 0;
+    const owed = this.#requiredIndexes.get(id) ?? 0;
     invariant(
       replica?.hasState !== true || appliedIndex >= owed,
       "I57 no going back: a node serves no older state than it had before its start",

@@ -30,13 +30,13 @@ import { hasVote } from "./configurations.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** A configuration and its index in the log. */
-interface Placed {
+interface IndexedConfiguration {
   readonly index: number;
   readonly configuration: Configuration;
 }
 
 /** What the checker remembers about a running node from its last two steps. */
-interface Known {
+interface RecentStatus {
   /**
    * The node's commit index before its last step. If the node began a campaign in that step, it
    * knew at least this index to be committed.
@@ -51,8 +51,8 @@ export class OnlyVotersCampaign implements Rule {
   /** The configuration that the cluster began with. */
   #first: Configuration | null = null;
   /** The configurations that each running node has held or received, including truncated ones. */
-  readonly #held = new Map<NodeId, Placed[]>();
-  readonly #known = new Map<NodeId, Known>();
+  readonly #held = new Map<NodeId, IndexedConfiguration[]>();
+  readonly #known = new Map<NodeId, RecentStatus>();
 
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
@@ -88,12 +88,12 @@ export class OnlyVotersCampaign implements Rule {
     const { last } = known;
     known.committed = last.commitIndex;
     known.last = status;
-    if (status.role === "candidate" && status.term > last.term) this.#demandVote(node);
+    if (status.role === "candidate" && status.term > last.term) this.#assertIsVoter(node);
   }
 
   onSent(node: ObservableNode, { message }: Envelope): void {
     // The request leaves at the end of the step in which the node began to campaign.
-    if (message.type === "pre_vote_request") this.#demandVote(node);
+    if (message.type === "pre_vote_request") this.#assertIsVoter(node);
   }
 
   onCrashed(id: NodeId): void {
@@ -108,7 +108,7 @@ export class OnlyVotersCampaign implements Rule {
     }
   }
 
-  #demandVote({ configuration, id }: ObservableNode): void {
+  #assertIsVoter({ configuration, id }: ObservableNode): void {
     const { committed, last } = this.#known.get(id) ?? {};
     if (committed === undefined || configuration === null) return;
     const later = (this.#held.get(id) ?? []).filter(({ index }) => index > committed);

@@ -32,7 +32,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import { isQuorum } from "./configurations.ts";
 import type { LeaderContact } from "./leader_contact.ts";
 import type { Rule } from "./rule.ts";
-import { isAtLeast } from "./up_to_date_votes.ts";
+import { isAtLeastAsUpToDate } from "./up_to_date_votes.ts";
 
 /** Checks that each refused vote or pre-vote has a cause (I48). */
 export class RefusedVotes implements Rule {
@@ -43,7 +43,7 @@ export class RefusedVotes implements Rule {
    * How many refusals each voter has a valid reason to send, by candidate, kind of request and
    * term.
    */
-  readonly #caused = new Map<NodeId, Map<string, number>>();
+  readonly #justifiedRefusals = new Map<NodeId, Map<string, number>>();
 
   constructor(contact: LeaderContact) {
     this.#contact = contact;
@@ -59,7 +59,7 @@ export class RefusedVotes implements Rule {
 
   onCrashed(id: NodeId): void {
     this.#writing.delete(id);
-    this.#caused.delete(id);
+    this.#justifiedRefusals.delete(id);
   }
 
   onReceived(node: ObservableNode, from: NodeId, message: Message): void {
@@ -70,7 +70,7 @@ export class RefusedVotes implements Rule {
     const shown = isVote ? Math.max(status.term, message.term) : status.term;
     this.#note(node.id, nameOf(from, isVote, shown as Term), 1);
     // A node that is a quorum alone may enter the next term before it reads the message.
-    if (isAlone(node)) this.#note(node.id, nameOf(from, isVote, status.term + 1 as Term), 1);
+    if (isQuorumAlone(node)) this.#note(node.id, nameOf(from, isVote, status.term + 1 as Term), 1);
   }
 
   onSent({ id }: ObservableNode, { to, message }: Envelope): void {
@@ -79,7 +79,7 @@ export class RefusedVotes implements Rule {
     const { term, type } = message;
     const name = nameOf(to, type === "vote_response", term);
     invariant(
-      (this.#caused.get(id)?.get(name) ?? 0) > 0,
+      (this.#justifiedRefusals.get(id)?.get(name) ?? 0) > 0,
       "I48 votes are refused with cause: whose log is as up to date as the voter's is let win",
       () => ({ voter: id, candidate: to, type, term }),
     );
@@ -88,11 +88,11 @@ export class RefusedVotes implements Rule {
 
   /** Whether the voter certainly has no cause to refuse a request. */
   #mustGrant(node: ObservableNode, request: PreVoteRequest | VoteRequest): boolean {
-    if (request.term <= node.status()!.term || isAlone(node)) return false;
+    if (request.term <= node.status()!.term || isQuorumAlone(node)) return false;
     const last = this.#lastOf(node);
-    if (last === null || !isAtLeast(request.last, last)) return false;
+    if (last === null || !isAtLeastAsUpToDate(request.last, last)) return false;
     if (request.type === "vote_request" && request.transfer) return true;
-    return !this.#contact.isLoyal(node);
+    return !this.#contact.mayRefuseCandidates(node);
   }
 
   /**
@@ -108,8 +108,8 @@ export class RefusedVotes implements Rule {
   }
 
   #note(voter: NodeId, name: string, change: number): void {
-    const caused = this.#caused.get(voter) ?? new Map<string, number>();
-    this.#caused.set(voter, caused);
+    const caused = this.#justifiedRefusals.get(voter) ?? new Map<string, number>();
+    this.#justifiedRefusals.set(voter, caused);
     const count = (caused.get(name) ?? 0) + change;
     if (count === 0) caused.delete(name);
     else caused.set(name, count);
@@ -117,7 +117,7 @@ export class RefusedVotes implements Rule {
 }
 
 /** Whether a node is a quorum by itself in its current configuration. */
-function isAlone({ configuration, id }: ObservableNode): boolean {
+function isQuorumAlone({ configuration, id }: ObservableNode): boolean {
   return configuration !== null && isQuorum(configuration, new Set([id]));
 }
 

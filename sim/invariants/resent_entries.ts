@@ -39,7 +39,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** The state of replication to one follower in one term. */
-interface Feed {
+interface FollowerReplication {
   /** The `previous` index and the last index of the latest append; null before the first append. */
   last: { readonly after: LogIndex; readonly end: LogIndex } | null;
   /**
@@ -63,14 +63,14 @@ interface Feed {
 }
 
 /** One term of a leader, with the state of each follower. */
-interface Led {
+interface LeaderTerm {
   readonly term: Term;
-  readonly feeds: Map<NodeId, Feed>;
+  readonly feeds: Map<NodeId, FollowerReplication>;
 }
 
 /** Checks that a leader resends entries only with a cause (I47). */
 export class ResentEntries implements Rule {
-  readonly #led = new Map<NodeId, Led>();
+  readonly #led = new Map<NodeId, LeaderTerm>();
 
   onReceived({ id }: ObservableNode, from: NodeId, message: Message): void {
     const led = this.#led.get(id);
@@ -117,16 +117,16 @@ export class ResentEntries implements Rule {
   onSent({ id }: ObservableNode, { to, message }: Envelope): void {
     if (message.type !== "snapshot_request" && message.type !== "append_request") return;
     const led = this.#ledBy(id, message.term);
-    const feed = led.feeds.get(to) ?? newFeed();
+    const feed = led.feeds.get(to) ?? newFollowerReplication();
     led.feeds.set(to, feed);
     if (message.type === "snapshot_request") feed.isSnapshot = true;
     else onAppend(message, { feed, id, to });
   }
 
-  #ledBy(id: NodeId, term: Term): Led {
+  #ledBy(id: NodeId, term: Term): LeaderTerm {
     const known = this.#led.get(id);
     if (known?.term === term) return known;
-    const led = { term, feeds: new Map<NodeId, Feed>() };
+    const led = { term, feeds: new Map<NodeId, FollowerReplication>() };
     this.#led.set(id, led);
     return led;
   }
@@ -135,7 +135,7 @@ export class ResentEntries implements Rule {
 function onAppend(
   { entries, leaderCommit, previous, term }: AppendRequest,
   { feed, ...between }: {
-    readonly feed: Feed;
+    readonly feed: FollowerReplication;
     readonly id: NodeId;
     readonly to: NodeId;
   },
@@ -166,7 +166,7 @@ function onAppend(
   feed.last = { after: previous.index, end: entries.at(-1)?.index ?? previous.index };
 }
 
-function newFeed(): Feed {
+function newFollowerReplication(): FollowerReplication {
   return {
     last: null,
     isProbed: false,
@@ -182,12 +182,12 @@ function newFeed(): Feed {
  * Notes the end of a snapshot transfer. It allows an append, but requires none: the follower may
  * acknowledge all entries in the same step.
  */
-function onSnapshotEnded(feed: Feed): void {
+function onSnapshotEnded(feed: FollowerReplication): void {
   feed.isSnapshot = false;
   feed.cause = "other";
 }
 
-function onResponse(feed: Feed, message: RaftMessage): void {
+function onResponse(feed: FollowerReplication, message: RaftMessage): void {
   switch (message.type) {
     case "append_accepted":
       if (message.matchIndex > feed.acknowledged) feed.acknowledged = message.matchIndex;

@@ -37,21 +37,21 @@ export class StaleTermResponses implements Rule {
     const term = this.#written.get(id);
     for (const envelope of envelopes) {
       this.#released.add(envelope);
-      if (term !== undefined) this.#demand(envelope, { id, term });
+      if (term !== undefined) this.#assertSameTerm(envelope, { id, term });
     }
   }
 
   onSent(node: ObservableNode, envelope: Envelope): void {
     if (promisedTerm(envelope.message) === null || this.#released.has(envelope)) return;
     const term = node.status()?.term;
-    if (term !== undefined) this.#demand(envelope, { id: node.id, term });
+    if (term !== undefined) this.#assertSameTerm(envelope, { id: node.id, term });
   }
 
   onCrashed(id: NodeId): void {
     this.#written.delete(id);
   }
 
-  #demand(
+  #assertSameTerm(
     { message, to }: Envelope,
     { id, term }: { readonly id: NodeId; readonly term: Term },
   ): void {

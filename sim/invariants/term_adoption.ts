@@ -63,7 +63,7 @@ export class TermAdoption implements Rule {
       case "pre_vote_response":
         return !message.granted;
       case "vote_request":
-        return message.transfer || !this.#contact.isLoyal(node);
+        return message.transfer || !this.#contact.mayRefuseCandidates(node);
       default:
         return true;
     }

@@ -77,7 +77,7 @@ export class UpToDateVotes implements Rule {
     // Entries of this term came from the winner of this election.
     if (own === null || own.term >= message.term) return;
     invariant(
-      isAtLeast(request.last, own),
+      isAtLeastAsUpToDate(request.last, own),
       "I14 votes for what is up to date: no vote goes to a log behind the voter's",
       () => ({ voter: id, own, candidate: to, last: request.last, term: message.term }),
     );
@@ -91,6 +91,6 @@ function lastOf({ disk }: ObservableNode): LogPosition | null {
 }
 
 /** Whether a log that ends at `a` is at least as up to date as one that ends at `b` (§5.4.1). */
-export function isAtLeast(a: LogPosition, b: LogPosition): boolean {
+export function isAtLeastAsUpToDate(a: LogPosition, b: LogPosition): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index);
 }

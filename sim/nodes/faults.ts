@@ -38,13 +38,13 @@ const SNAPSHOT_WAIT_MS_MAX = 3_000;
  * The constant part of the disk space that a node may need, as in `diskBoundBytesOf` of the server.
  * The rest depends on the size of the state and on the settings.
  */
-const LOG_ROOM_BYTES_MIN = 72 * 2 ** 20;
+const LOG_SPACE_BYTES_MIN = 72 * 2 ** 20;
 
 /**
  * The groups of disk operations that can fail. One `io-error` fault makes the operations of one
  * group fail.
  */
-const FAILING: readonly (readonly OperationKind[])[] = [
+const FAILING_OPERATION_GROUPS: readonly (readonly OperationKind[])[] = [
   ["read"],
   ["write"],
   ["sync"],
@@ -224,7 +224,7 @@ export const FAULTS: readonly Fault[] = [
     what: "other files leave a disk about the room that the log may need",
     share: 0.3,
     async cause(site, { machine, durationMs, prng }) {
-      machine.drive.files.capacityBytes = LOG_ROOM_BYTES_MIN + prng.logUniform(10_000, 2_000_000);
+      machine.drive.files.capacityBytes = LOG_SPACE_BYTES_MIN + prng.logUniform(10_000, 2_000_000);
       await site.endAfter(
         site.world.sleep(durationMs),
         () => machine.drive.files.capacityBytes = CAPACITY_BYTES,
@@ -257,7 +257,7 @@ export const FAULTS: readonly Fault[] = [
     share: 0.3,
     async cause(site, target) {
       const { machine, durationMs, prng } = target;
-      const kinds = prng.pick(FAILING)!;
+      const kinds = prng.pick(FAILING_OPERATION_GROUPS)!;
       const share = prng.pick([0.05, 0.3, 1])!;
       machine.drive.fails = (kind) => {
         const fails = kinds.includes(kind) && prng.chance(share);
@@ -298,8 +298,8 @@ export const FAULTS: readonly Fault[] = [
     async cause(site, { machine, durationMs }) {
       if (!site.plan.hasBackups) return;
       machine.cutPower();
-      if (machine.backups.maybeDamageLast()) site.world.hit("the latest backup is damaged");
-      machine.drive.files.capacityBytes = LOG_ROOM_BYTES_MIN;
+      if (machine.backups.maybeCorruptLast()) site.world.hit("the latest backup is damaged");
+      machine.drive.files.capacityBytes = LOG_SPACE_BYTES_MIN;
       const duration = site.startAfter(machine, durationMs / 4).then(() =>
         site.world.sleep(durationMs)
       );

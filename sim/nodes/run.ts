@@ -20,20 +20,20 @@ import { LongLivedClients } from "./clients/long_lived.ts";
 import { NODE_READS } from "./clients/node_reads.ts";
 import type { Entry } from "./clients/store_client.ts";
 import { FAULTS } from "./faults.ts";
-import { DAMAGED_DISK, ROTTEN_SNAPSHOT } from "./operator/damage.ts";
+import { CORRUPT_LEADER_SNAPSHOT, DAMAGED_DISK } from "./operator/damage.ts";
 import { type Disaster, DISASTERS } from "./operator/disasters.ts";
 import { BREACHES } from "./operator/breaches.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
 import { FLIPPED_BIT } from "./operator/flipped_bit.ts";
 import { LOST_LEARNER } from "./operator/learner.ts";
-import { deleteBallast, MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
+import { deleteFillerKeys, MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
 import { MISTAKES } from "./operator/mistakes.ts";
 import { CATCH_UP_MS_MAX, SLOW_CATCH_UP } from "./operator/slow_catch_up.ts";
 import { SLOW_READERS } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS } from "./operator/smaller_hosts.ts";
 import { drawPlan, type Feature, type Plan } from "./plan.ts";
-import { GUARDED_STORE, STORE } from "./site/application.ts";
+import { STORE, STORE_WITH_AUTH } from "./site/application.ts";
 import { VirtualCluster } from "./site/virtual_cluster.ts";
 import { reportOf, type RunOptions, Storm } from "./storm.ts";
 import { World } from "./world/world.ts";
@@ -50,7 +50,7 @@ const PROCEDURES = [
 const LAST_PROCEDURES = [
   FLIPPED_BIT,
   CLOCK_JUMP,
-  ROTTEN_SNAPSHOT,
+  CORRUPT_LEADER_SNAPSHOT,
   SLOW_READERS,
   LOST_LEARNER,
   SMALLER_HOSTS,
@@ -81,7 +81,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const plan = planOf(seed, options);
   const world = new World(seed);
   world.trace.onLine = options.onLine ?? null;
-  const application = plan.faults.includes("access") ? GUARDED_STORE : STORE;
+  const application = plan.faults.includes("access") ? STORE_WITH_AUTH : STORE;
   const run = new Run(new VirtualCluster(world, plan, application));
   await world.run(() => run.carryOut());
   return reportOf(world, { seed, plan, answered: run.answered });
@@ -110,7 +110,7 @@ class Run {
     await this.#storm.setUp();
     this.#longLived.start();
     fleet?.start();
-    const before = await this.#live("first", site.plan.stormMs);
+    const before = await this.#runStorm("first", site.plan.stormMs);
     const prng = this.#world.prngFor("disaster");
     const disaster = prng.pick(this.#storm.planned(DISASTERS));
     const breach = site.recordsHistory ? prng.pick(this.#storm.planned(BREACHES)) : undefined;
@@ -119,7 +119,7 @@ class Run {
       this.#longLived.isBusy = true;
       return await this.#storm.finishUnderFaults(breach.name, breach.run);
     }
-    if (disaster !== undefined) await this.#outlive(disaster, before);
+    if (disaster !== undefined) await this.#runDisaster(disaster, before);
     if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
     this.#longLived.end();
     for (const { name, run } of this.#storm.planned([SLOW_CATCH_UP])) {
@@ -134,7 +134,7 @@ class Run {
    * Runs a disaster, checks the store that replaces the lost one, and runs a second fault phase on
    * it. `before` holds the lost store's entries of the keys that are written only once.
    */
-  async #outlive(disaster: Disaster, before: readonly Entry[]): Promise<void> {
+  async #runDisaster(disaster: Disaster, before: readonly Entry[]): Promise<void> {
     this.#longLived.isBusy = true;
     const revision = await this.#storm.finishUnderFaults(disaster.name, disaster.run);
     await this.#storm.finish("inspection", async (job) => {
@@ -142,19 +142,19 @@ class Run {
       checkRestored(this.#world, { before, after, revision });
       // The backup may still hold the filler keys with which the `quota` procedure filled the
       // store.
-      if (this.#site.begun.has("quota")) await deleteBallast(job);
+      if (this.#site.begun.has("quota")) await deleteFillerKeys(job);
     });
     await this.#longLived.checkFollowing();
     this.#longLived.isBusy = false;
     this.#storm.operator.backups = [];
-    await this.#live("second", this.#site.plan.stormMs / 2);
+    await this.#runStorm("second", this.#site.plan.stormMs / 2);
   }
 
   /**
    * Runs a fault phase on the current store, and checks the results. Returns the entries of the
    * keys that the workloads write only once, for the comparison after a disaster.
    */
-  async #live(name: string, stormMs: number): Promise<readonly Entry[]> {
+  async #runStorm(name: string, stormMs: number): Promise<readonly Entry[]> {
     const site = this.#site;
     const storm = this.#storm;
     const load = new VirtualLoad(site, name);
@@ -167,7 +167,7 @@ class Run {
     await checkFailover?.();
     if (this.#fleet !== null) await storm.finish("fleet", () => this.#fleet!.check());
     await checkAgreement(site);
-    await storm.finish("judgement", (job) => load.judge(job));
+    await storm.finish("judgement", (job) => load.checkFinalState(job));
     this.answered += load.answered;
     return await storm.finish("inspection", readWrittenOnce);
   }

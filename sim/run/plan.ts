@@ -14,7 +14,7 @@ import {
 import { logUniform } from "../clock/chance.ts";
 import { RUN_TWICE, SET_BACK } from "../faults/directory_faults.ts";
 import { DISK_FAULTS, FAILED_SYNC } from "../faults/disk_faults.ts";
-import { DRAWN_APART, FAULT_CLASSES } from "../faults/faults.ts";
+import { FAULT_CLASSES, SEPARATELY_CHOSEN_FAULTS } from "../faults/faults.ts";
 import { UPGRADE } from "../faults/upgrade.ts";
 import { WRONG_CLOCK } from "../faults/wrong_clock.ts";
 
@@ -59,7 +59,7 @@ export interface PlanLimits {
  * `failing` applies to plans with disk faults, since most of those need that store. `sound` applies
  * to the other plans.
  */
-const FILES_SHARES = { failing: 0.5, sound: 0.05 };
+const FILE_STORAGE_SHARES = { failing: 0.5, sound: 0.05 };
 
 /** One in this many seeds sends large requests. Such a run takes as long as several others. */
 const HEAVY_SEEDS = 12;
@@ -109,19 +109,19 @@ function withLeases(timing: RaftTiming, clocksRunApart: boolean): RaftTiming {
 }
 
 /** The timing of a wide-area network. It causes fewer events per virtual second. */
-const PATIENT_TIMING: RaftTiming = {
+const WIDE_AREA_TIMING: RaftTiming = {
   heartbeatMs: 300,
   electionTimeoutMsMin: 1_500,
   electionTimeoutMsMax: 3_000,
 };
 
-const PACES = [
+const TIMING_CHOICES = [
   ADAPTIVE_TIMING,
   ADAPTIVE_TIMING,
   ADAPTIVE_TIMING,
   DEFAULT_TIMING,
-  PATIENT_TIMING,
-  PATIENT_TIMING,
+  WIDE_AREA_TIMING,
+  WIDE_AREA_TIMING,
   SHORT_TIMEOUTS,
 ];
 
@@ -130,13 +130,15 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   const random = pcg32(2 * seed + 1);
   const either = <T>(...choices: T[]) => choices[Math.floor(random() * choices.length)] as T;
   const size = either(1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7);
-  const pace = either(...PACES);
+  const pace = either(...TIMING_CHOICES);
   // The probability of each fault class. Some runs get only one or two classes, others nearly all.
   const share = either(0.05, 0.1, 0.2, 0.2, 0.35, 0.35, 0.5, 0.8);
-  const drawn = FAULT_CLASSES.filter((each) => !DRAWN_APART.has(each) && random() < share)
+  const drawn = FAULT_CLASSES.filter((each) =>
+    !SEPARATELY_CHOSEN_FAULTS.has(each) && random() < share
+  )
     .map(({ name }) => name);
   const filesFail = DISK_FAULTS.some(({ name }) => drawn.includes(name));
-  const filesShare = filesFail ? FILES_SHARES.failing : FILES_SHARES.sound;
+  const filesShare = filesFail ? FILE_STORAGE_SHARES.failing : FILE_STORAGE_SHARES.sound;
   const calm = Math.round(logUniform(random, { least: 25_000, most: 400_000 }));
   const plan = {
     seed,

@@ -110,7 +110,7 @@ class Run<Result> {
   readonly #plan: Plan;
   readonly #kind: WorkloadKind<Result>;
   readonly #workload: Workload;
-  readonly #watch: CoverageMarks;
+  readonly #coverage: CoverageMarks;
   readonly #snapshots: SnapshotChecker<Result>;
   readonly #random: Random;
   readonly #faults: FaultState = {
@@ -134,8 +134,8 @@ class Run<Result> {
       stateVersion === undefined ? null : { stateVersion, ...quotaOf(plan, place) };
     this.world = new Cluster<Result>({ ...plan, createMachine, reportOf });
     this.world.trace.onLine = onLine ?? null;
-    this.#watch = new CoverageMarks(this.world, this.marks);
-    this.world.witnesses.add(this.#watch);
+    this.#coverage = new CoverageMarks(this.world, this.marks);
+    this.world.witnesses.add(this.#coverage);
     this.world.witnesses.add(new DecidedProposals());
     this.#workload = workload.create({
       world: this.world,
@@ -164,7 +164,7 @@ class Run<Result> {
       return this.#snapshots.violation ?? violation;
     } catch (error) {
       // Prefer a bad snapshot or an unexplained halt, since either would cause the later failures.
-      return this.#snapshots.violation ?? this.#endWithoutCause() ?? violationFrom(error);
+      return this.#snapshots.violation ?? this.#findUnexplainedHalt() ?? violationFrom(error);
     }
   }
 
@@ -333,10 +333,10 @@ class Run<Result> {
 
   #check(core: ReadonlySet<NodeId>): Violation | null {
     const { world } = this;
-    const end = this.#endWithoutCause();
+    const end = this.#findUnexplainedHalt();
     if (end !== null) return end;
     const members = this.#coreMembers(core);
-    this.#watch.onEnd();
+    this.#coverage.onEnd();
     const [first, ...others] = members.map((id) => ({ id, bytes: stateOf(world, id) }));
     for (const { id, bytes } of others) {
       if (bytesEqual(bytes, first!.bytes)) continue;
@@ -349,12 +349,12 @@ class Run<Result> {
   }
 
   /** Returns a violation if a node has halted, and no fault of its disk explains that. */
-  #endWithoutCause(): Violation | null {
+  #findUnexplainedHalt(): Violation | null {
     for (const { id, error } of this.world.halted) {
       const { harmed, setBack } = this.#faults;
       const hasCause = error instanceof LogSetBackError
         ? setBack.has(id)
-        : isOfDisk(error) && harmed.has(id);
+        : mayBeDiskError(error) && harmed.has(id);
       if (!hasCause) return { invariant: ruleOf(error), evidence: `${id}: ${describe(error)}` };
     }
     return null;
@@ -411,7 +411,7 @@ function ruleOf(error: unknown): string {
     : "no node ends without a cause";
 }
 
-function isOfDisk(error: unknown): boolean {
+function mayBeDiskError(error: unknown): boolean {
   return !(error instanceof InvariantViolation || error instanceof StateDivergedError);
 }
 

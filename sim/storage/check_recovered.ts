@@ -32,7 +32,7 @@ import type { SimulatedDisk } from "./disk.ts";
  * the store found corrupt at a start. It also restores entries that `ledger` lists as lost but the
  * store found intact, since a batch of repairs may have reached the disk before the crash.
  */
-export function noteDamage(ledger: SimulatedDisk, recovered: DurableState): void {
+export function recordCorruption(ledger: SimulatedDisk, recovered: DurableState): void {
   const { entries } = recovered;
   ledger.isStateLost = isStateLost(recovered);
   for (const entry of entries) {

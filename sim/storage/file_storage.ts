@@ -26,7 +26,7 @@ import type {
 import type { StateRestorer, StateSnapshot } from "@raftkv/core/replica";
 import { openStore } from "@raftkv/storage";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
-import { checkLastApplied, checkRecovered, noteDamage } from "./check_recovered.ts";
+import { checkLastApplied, checkRecovered, recordCorruption } from "./check_recovered.ts";
 import type { SimulatedDisk } from "./disk.ts";
 import type { NodeStorage } from "./node_storage.ts";
 import { type BitFlip, StoredFiles } from "./stored_files.ts";
@@ -71,12 +71,12 @@ export class FileStorage implements NodeStorage {
   #store: Storage | null = null;
   #life = 0;
   #hasFailed = false;
-  #isShortOfRoom = false;
+  #isLowOnSpace = false;
   /** The batch and the snapshot that are being written. Each may or may not survive a crash. */
   #writing: PersistBatch | null = null;
   #installing: SnapshotMeta | null = null;
   /** Whether a fault has flipped bits in the node's files since its last start. */
-  #isDamaged = false;
+  #hasFlippedBits = false;
   /**
    * The tails of two queues, each of which runs one call at a time. The first orders the calls that
    * change the log, and the second those that read or write snapshot chunks.
@@ -128,7 +128,7 @@ export class FileStorage implements NodeStorage {
         pause: () => Promise.resolve(),
       };
       // A real node exits on a full disk and is restarted. The retry here simulates that restart.
-      const store = await this.#withRoom(() => openStore(PATH, options));
+      const store = await this.#retryWhileFull(() => openStore(PATH, options));
       const { recovered } = store;
       const unsynced = await this.files.unsyncedLog();
       if (recovered.snapshot !== null) await this.#restore(store, recovered.snapshot, restorer());
@@ -136,7 +136,7 @@ export class FileStorage implements NodeStorage {
     };
     this.#begin(open, ({ store, recovered, unsynced }) => {
       this.#store = store;
-      this.#demandSynced("start", unsynced);
+      this.#assertSynced("start", unsynced);
       const sizes = this.files.segmentBytes;
       const isCut = before.entries().some(([name, size]) => (sizes.get(name) ?? size) < size);
       if (isCut) events.onEvent("torn_tail_cut");
@@ -144,21 +144,21 @@ export class FileStorage implements NodeStorage {
       const underWay = {
         writing: this.#writing,
         installing: this.#installing,
-        isDamaged: this.#isDamaged,
+        isDamaged: this.#hasFlippedBits,
       };
       const found = checkRecovered(ledger, recovered, underWay);
       this.#writing = null;
       this.#installing = null;
-      this.#isDamaged = false;
+      this.#hasFlippedBits = false;
       if (found.batch !== null) events.onPersisted(found.batch);
       ledger.regain(recovered);
       checkLastApplied(ledger, store.lastApplied ?? null);
       // A store that is short of disk space may have compacted its log without being asked.
       ledger.compact(recovered.base.index);
-      noteDamage(ledger, recovered);
-      this.#isShortOfRoom = false;
+      recordCorruption(ledger, recovered);
+      this.#isLowOnSpace = false;
       done(recovered);
-      this.#maybeReportRoom();
+      this.#maybeReportLowSpace();
     });
   }
 
@@ -168,16 +168,16 @@ export class FileStorage implements NodeStorage {
     const append = () => {
       provenBytes = this.files.segmentBytes;
       return this.#exclusively(async () => {
-        await this.#withRoom(() => this.#opened.append(batch));
+        await this.#retryWhileFull(() => this.#opened.append(batch));
         return this.files.unsynced("log");
       });
     };
     this.#begin(append, (unsynced) => {
-      this.#demandSynced("append", unsynced);
+      this.#assertSynced("append", unsynced);
       this.#writing = null;
       this.#provenBytes = provenBytes;
       this.#options.events.onPersisted(batch);
-      this.#maybeReportRoom();
+      this.#maybeReportLowSpace();
       done();
     });
   }
@@ -208,7 +208,7 @@ export class FileStorage implements NodeStorage {
       }
     };
     this.#begin(save, ({ meta, unsynced }) => {
-      this.#demandSynced("snapshot", unsynced);
+      this.#assertSynced("snapshot", unsynced);
       done(meta);
     });
   }
@@ -222,7 +222,7 @@ export class FileStorage implements NodeStorage {
   }
 
   stage(chunk: SnapshotChunk, done: (nextOffsetBytes: number) => void): void {
-    const stage = () => this.#withRoom(() => this.#opened.stageSnapshot(chunk));
+    const stage = () => this.#retryWhileFull(() => this.#opened.stageSnapshot(chunk));
     this.#begin(() => this.#afterChunks(stage), done);
   }
 
@@ -230,13 +230,13 @@ export class FileStorage implements NodeStorage {
     const install = async () => {
       this.#installing = meta;
       const store = this.#opened;
-      const isSound = await this.#withRoom(() => store.installSnapshot(meta));
+      const isSound = await this.#retryWhileFull(() => store.installSnapshot(meta));
       const unsynced = isSound ? this.files.unsynced() : [];
       if (isSound) await this.#restore(store, meta, restorer);
       return { isSound, unsynced };
     };
     this.#begin(() => this.#exclusively(install), ({ isSound, unsynced }) => {
-      this.#demandSynced("installation", unsynced);
+      this.#assertSynced("installation", unsynced);
       this.#installing = null;
       if (isSound) this.#options.ledger.adopt(meta);
       done(isSound);
@@ -266,14 +266,14 @@ export class FileStorage implements NodeStorage {
     const putFilesBack = this.files.copy();
     const writing = this.#writing;
     const installing = this.#installing;
-    const isDamaged = this.#isDamaged;
+    const isDamaged = this.#hasFlippedBits;
     const provenBytes = this.#provenBytes;
     return () => {
       putLedgerBack();
       putFilesBack();
       this.#writing = writing;
       this.#installing = installing;
-      this.#isDamaged = isDamaged;
+      this.#hasFlippedBits = isDamaged;
       this.#provenBytes = provenBytes;
     };
   }
@@ -292,7 +292,7 @@ export class FileStorage implements NodeStorage {
    * Throws if a file is unsynced although the store has reported it as durable (I33). A crash would
    * reveal the missing sync much later, if at all.
    */
-  #demandSynced(what: string, unsynced: readonly string[]): void {
+  #assertSynced(what: string, unsynced: readonly string[]): void {
     invariant(
       unsynced.length === 0,
       "I33 what the store calls durable is synced",
@@ -314,7 +314,7 @@ export class FileStorage implements NodeStorage {
    */
   flipBit(random: Random): BitFlip | null {
     const place = this.files.flipBit(random, this.#provenBytes);
-    if (place !== null) this.#isDamaged = true;
+    if (place !== null) this.#hasFlippedBits = true;
     return place;
   }
 
@@ -351,9 +351,9 @@ export class FileStorage implements NodeStorage {
    * If the store has run short of space, tells the node, and tries to reclaim space until that
    * succeeds. A real process does the same.
    */
-  #maybeReportRoom(): void {
-    if (this.#isShortOfRoom || !this.#opened.isShortOfRoom) return;
-    this.#isShortOfRoom = true;
+  #maybeReportLowSpace(): void {
+    if (this.#isLowOnSpace || !this.#opened.isShortOfRoom) return;
+    this.#isLowOnSpace = true;
     this.#options.events.onRoom(true);
     this.#reclaimLater();
   }
@@ -365,7 +365,7 @@ export class FileStorage implements NodeStorage {
     };
     this.#begin(reclaim, (hasRoom) => {
       if (!hasRoom) return this.#reclaimLater();
-      this.#isShortOfRoom = false;
+      this.#isLowOnSpace = false;
       this.#options.events.onRoom(false);
       this.#options.events.onEvent("room_again");
     });
@@ -384,7 +384,7 @@ export class FileStorage implements NodeStorage {
   }
 
   /** Retries a call until it no longer fails for a full disk. */
-  async #withRoom<T>(call: () => Promise<T>): Promise<T> {
+  async #retryWhileFull<T>(call: () => Promise<T>): Promise<T> {
     for (let isFull = false;;) {
       try {
         const value = await call();

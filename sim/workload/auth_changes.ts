@@ -73,7 +73,7 @@ export function changeAuth(client: KvClient): void {
   client.ask({ kind: "auth", change }, {
     onEnd: (answer) => {
       if (answer?.kind !== "applied" || answer.result.kind !== "committed") return;
-      if (change.kind === "create_token") client.hearsay.credentials.push(change.token.hash);
+      if (change.kind === "create_token") client.sharedState.credentials.push(change.token.hash);
     },
   });
 }

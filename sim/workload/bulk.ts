@@ -80,14 +80,14 @@ function fill(client: KvClient, lease: number | null): void {
     const operations = left.splice(0, LIMITS.commitOperationsMax);
     client.txn({ operations }, (committed) => {
       if (committed !== null && left.length > 0) putNext();
-      else use(client, under(prefix));
+      else readAndDeleteRange(client, under(prefix));
     });
   };
   putNext();
 }
 
 /** Compares and reads a range, and then deletes it in one of three ways. */
-function use(client: KvClient, range: KeyRange): void {
+function readAndDeleteRange(client: KvClient, range: KeyRange): void {
   const { random, sizes } = client;
   const pages = Array.from({ length: sizes.upTo(4) }, (): Operation => ({
     kind: "range",

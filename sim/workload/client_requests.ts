@@ -74,7 +74,7 @@ export interface ClientRequestsOptions {
   /** Records the history. */
   readonly recorder: HistoryRecorder<KvRequest, KvAnswer>;
   /** Matches the entries of the log with the requests that caused them. */
-  readonly book: LogRecorder;
+  readonly logRecorder: LogRecorder;
   /** The sender of commands that name none; null in a run whose commands carry no caller. */
   readonly caller: Caller | null;
   /** Whether the quota is so small that the store may refuse writes and drop idempotency keys. */
@@ -85,7 +85,7 @@ interface PendingRequest extends ClientRequest {
   readonly operation: number;
   readonly payload: Uint8Array | null;
   readonly timeoutMs: number;
-  sendings: number;
+  attempts: number;
   /** The term of the newest leader at the first attempt; 0 if there was no leader. */
   readonly term: number;
   /** Whether an attempt so far may have taken effect. */
@@ -132,17 +132,17 @@ export class ClientRequests {
     const operation = recorder.invoke(call.client, request);
     this.openCount++;
     const timeoutMs = logUniform(random, { least: 200, most: 5_000 });
-    const sent = { sendings: 0, isUnknown: false, term: this.#term };
+    const sent = { attempts: 0, isUnknown: false, term: this.#term };
     this.#send({ ...call, request, operation, payload, timeoutMs, ...sent });
   }
 
   #send(call: PendingRequest): void {
-    const { world, book } = this.#options;
+    const { world, logRecorder } = this.#options;
     const node = this.#nodeFor(call);
     const { request, payload, timeoutMs, operation } = call;
-    call.sendings++;
+    call.attempts++;
     if (payload !== null) {
-      book.onAsked(operation, payload);
+      logRecorder.onAsked(operation, payload);
       world.propose(node.id, payload, { timeoutMs, onEnd: (end) => this.#onWriteEnd(call, end) });
       return;
     }
@@ -173,9 +173,9 @@ export class ClientRequests {
     return term > 0 && this.#term > term;
   }
 
-  #nodeFor({ node, sendings }: PendingRequest): SimulatedNode<CommandResult> {
+  #nodeFor({ node, attempts }: PendingRequest): SimulatedNode<CommandResult> {
     const { world, random } = this.#options;
-    if (node !== null && sendings === 0 && world.node(node).isUp) return world.node(node);
+    if (node !== null && attempts === 0 && world.node(node).isUp) return world.node(node);
     const up = world.nodes.filter(({ isUp }) => isUp);
     const choices = up.length === 0 ? world.nodes : up;
     return choices[Math.floor(random() * choices.length)]!;
@@ -198,7 +198,7 @@ export class ClientRequests {
         marks.hit("a read was asked for under one leader and answered under another");
       }
       this.#serve(call, node, proof);
-    } else if (this.#mayGoOn(call)) this.#sendLater(call);
+    } else if (this.#shouldRetry(call)) this.#sendLater(call);
     else this.#end(call, null);
   }
 
@@ -223,24 +223,24 @@ export class ClientRequests {
         }
       }
       const isInDoubt = call.isUnknown && result.kind === "refused" &&
-        INCONCLUSIVE.has(result.reason);
+        INCONCLUSIVE_REFUSALS.has(result.reason);
       this.#end(call, isInDoubt ? null : { kind: "applied", index, result });
       return;
     }
     if (end.kind === "failed" && end.reason === "quota_exceeded") {
-      marks.hit(FULL_MARK);
+      marks.hit(QUOTA_REFUSAL_MARK);
       const isJustified = this.#options.isTight && mayGrow(call.request as Command);
       invariant(isJustified, "I54 quota: only a full store refuses, and only growth", () => end);
     }
     const isCertain = end.kind === "failed" && CERTAIN_FAILURES.has(end.reason);
     call.isUnknown ||= !isCertain;
     const mayRepeat = !call.isUnknown || this.mayRepeat(call.request as Command);
-    if (mayRepeat && this.#mayGoOn(call)) this.#sendLater(call);
+    if (mayRepeat && this.#shouldRetry(call)) this.#sendLater(call);
     else this.#end(call, null);
   }
 
-  #mayGoOn({ sendings }: PendingRequest): boolean {
-    return !this.#isSettling && sendings < SENDINGS_MAX && this.#options.random() < 0.8;
+  #shouldRetry({ attempts }: PendingRequest): boolean {
+    return !this.#isSettling && attempts < ATTEMPTS_MAX && this.#options.random() < 0.8;
   }
 
   #sendLater(call: PendingRequest): void {
@@ -321,10 +321,10 @@ function mayGrow(command: Command | Operation | EtcdOperation): boolean {
 }
 
 /** The coverage mark for a write that was refused because the store had reached its quota. */
-export const FULL_MARK = "a full store refused a write";
+export const QUOTA_REFUSAL_MARK = "a full store refused a write";
 
 /** The refusals of a retry that do not reveal whether an earlier attempt took effect. */
-const INCONCLUSIVE: ReadonlySet<RefusalReason> = new Set([
+const INCONCLUSIVE_REFUSALS: ReadonlySet<RefusalReason> = new Set([
   "session_expired",
   "unauthenticated",
   "permission_denied",
@@ -338,7 +338,7 @@ const CERTAIN_FAILURES: ReadonlySet<string> = new Set([
   "lost",
   "quota_exceeded",
 ]);
-const SENDINGS_MAX = 8;
+const ATTEMPTS_MAX = 8;
 
 /** The coverage marks for a read that allowed a lease, by how the leader actually confirmed it. */
 export const LEASE_READ_MARKS = {

@@ -82,7 +82,7 @@ export function etcdGrant(client: KvClient): void {
 
 /** Compacts to a revision near the highest that any client has seen, mostly below it. */
 export function etcdCompact(client: KvClient): void {
-  const revision = Math.max(0, client.hearsay.revision + 5 - Math.floor(client.random() * 45));
+  const revision = Math.max(0, client.sharedState.revision + 5 - Math.floor(client.random() * 45));
   client.ask({ kind: "etcd_compact", revision });
 }
 
@@ -93,7 +93,7 @@ export function etcdCompact(client: KvClient): void {
 export function raiseRevision(client: KvClient): void {
   client.ask({
     kind: "raise_revision",
-    revision: client.hearsay.revision + client.sizes.upTo(3_000),
+    revision: client.sharedState.revision + client.sizes.upTo(3_000),
   });
 }
 
@@ -125,15 +125,17 @@ function anyLeaseId(client: KvClient): number | bigint {
   return client.oneOf([1_000 + small, -small, 2n ** 62n + BigInt(small)]);
 }
 
-function anyRevision({ hearsay, random }: KvClient): number {
-  return Math.max(1, hearsay.revision + 2 - Math.floor(random() * random() * 60));
+function anyRevision({ sharedState, random }: KvClient): number {
+  return Math.max(1, sharedState.revision + 2 - Math.floor(random() * random() * 60));
 }
 
 function put(client: KvClient, key: Key): EtcdPut {
   const { random } = client;
   const ignoreValue = random() < 0.1;
   const ignoreLease = random() < 0.1;
-  const lease = ignoreLease || random() < 0.7 ? 0 : client.oneOf(client.hearsay.leases.slice(-3));
+  const lease = ignoreLease || random() < 0.7
+    ? 0
+    : client.oneOf(client.sharedState.leases.slice(-3));
   const value = ignoreValue ? new Uint8Array(0) : client.filledValue(client.sizes.upTo(2_000, 30));
   const prevKv = random() < 0.5;
   return { ...PLAIN_PUT, key, value, lease: lease ?? 1, prevKv, ignoreValue, ignoreLease };

@@ -80,7 +80,7 @@ export const ACTIONS: Readonly<
 /**
  * An extra action for runs with a small quota. It writes new keys, so that the store fills up soon.
  */
-export const HOARDING: Action = {
+export const FILL_STORE_ACTION: Action = {
   weight: 25,
   happen(client) {
     const key = keyOf(`cold/${client.uniqueName()}`);
@@ -139,8 +139,8 @@ function readAny(
 }
 
 function readPast(client: KvClient): void {
-  const { hearsay, random } = client;
-  const revision = Math.max(1, hearsay.revision - Math.floor(random() * random() * 200));
+  const { sharedState, random } = client;
+  const revision = Math.max(1, sharedState.revision - Math.floor(random() * random() * 200));
   const range = { ...anyRange(random), limit: 1_000 };
   client.ask({ kind: "read", ...range, revision, isLinearizable: true }, {
     onEnd: (answer) => answer === null || client.marks.hit("the past was read"),
@@ -256,13 +256,13 @@ function putLeased(client: KvClient): void {
  * id to the private lease of a key with a time to live.
  */
 function anyLease(client: KvClient): number {
-  const lease = client.oneOf(client.hearsay.leases.slice(-5)) ?? 1;
+  const lease = client.oneOf(client.sharedState.leases.slice(-5)) ?? 1;
   return client.random() < 0.85 ? lease : lease + 1;
 }
 
 function compact(client: KvClient): void {
-  const { hearsay, random } = client;
-  const revision = hearsay.revision + 5 - Math.floor(random() * 45);
+  const { sharedState, random } = client;
+  const revision = sharedState.revision + 5 - Math.floor(random() * 45);
   if (revision <= 1) return;
   client.ask({ kind: "compact", revision }, {
     onEnd: (answer) => {
@@ -279,14 +279,14 @@ export function anyWatch(client: KvClient): {
   readonly revision: number;
   readonly kinds: readonly ("put" | "delete")[];
 } {
-  const { random, hearsay } = client;
+  const { random, sharedState } = client;
   const range = random() < 0.3
     ? EVERYTHING
     : random() < 0.5
     ? only(anyKey(random))
     : anyRange(random);
   const ahead = Math.floor(client.oneOf([-100, 0, 0, 20]) * random());
-  const revision = Math.max(2, hearsay.revision + 1 + ahead);
+  const revision = Math.max(2, sharedState.revision + 1 + ahead);
   const both = ["put", "delete"] as const;
   const kinds = random() < 0.8 ? both : [client.oneOf(both)];
   return { ...range, revision, kinds };

@@ -12,7 +12,7 @@ const JANITOR_INTERVAL_MS = 3_000;
  * exceed the quota, so they must include every key that can keep a large value. They exclude the
  * keys that other checks rely on: accounts and counters, which are small, and locks, which expire.
  */
-export const DISPENSABLE: readonly KeyRange[] = [
+export const DELETABLE_RANGES: readonly KeyRange[] = [
   { start: EVERYTHING.start, end: ACCOUNTS.start },
   ...["cold/", "deno/", "etcd/", "guarded/", "hot/", "leased/", "range/"].map(under),
 ];
@@ -29,7 +29,9 @@ export function startJanitor(world: Cluster<CommandResult>, requests: ClientRequ
       if (!isLeader) continue;
       const { history: _, ...live } = (machine as KvStateMachine).memory;
       if (Object.values(live).reduce((a, b) => a + b) < 0.95 * replica!.quotaBytes) continue;
-      const operations = DISPENSABLE.map((range) => ({ kind: "delete_range", ...range } as const));
+      const operations = DELETABLE_RANGES.map((
+        range,
+      ) => ({ kind: "delete_range", ...range } as const));
       requests.begin({ client: "janitor", node: id, request: { kind: "commit", operations } });
     }
     startJanitor(world, requests);

@@ -40,7 +40,7 @@ export interface SharedState {
    * The last committed request that is safe to send again, because it has a session number or an
    * idempotency key.
    */
-  lastNamed: Command | null;
+  lastRetryable: Command | null;
 }
 
 export interface KvClientOptions {
@@ -54,7 +54,7 @@ export interface KvClientOptions {
   /** Delivers and retries the client's requests. */
   readonly requests: ClientRequests;
   /** What the clients of the run have learned from responses, such as revisions and lease ids. */
-  readonly hearsay: SharedState;
+  readonly sharedState: SharedState;
   /** Draws the sizes of keys, values and requests. */
   readonly sizes: Sizes;
   /** Whether the client's commands carry a caller, for access control and the audit. */
@@ -74,7 +74,7 @@ export class KvClient {
   /** Counts coverage marks. */
   readonly marks: Marks;
   /** What the clients of the run have learned from responses, such as revisions and lease ids. */
-  readonly hearsay: SharedState;
+  readonly sharedState: SharedState;
   /** Draws the sizes of keys, values and requests. */
   readonly sizes: Sizes;
   readonly locks: LockUser;
@@ -93,7 +93,7 @@ export class KvClient {
     this.name = options.name;
     this.random = options.random;
     this.marks = options.marks;
-    this.hearsay = options.hearsay;
+    this.sharedState = options.sharedState;
     this.sizes = options.sizes;
     this.#options = options;
     this.#sessionShare = this.oneOf([0.1, 0.5, 1]);
@@ -172,7 +172,7 @@ export class KvClient {
     branches: TxnRequest,
     onEnd: (committed: TxnResponse | null, operation: number) => void = () => {},
   ): void {
-    this.ask(this.#named({ kind: "commit", ...branches }), {
+    this.ask(this.#withRetryKey({ kind: "commit", ...branches }), {
       onEnd: (answer, operation) => {
         const result = answer?.kind === "applied" ? answer.result : null;
         onEnd(result?.kind === "committed" ? result : null, operation);
@@ -182,7 +182,7 @@ export class KvClient {
 
   /** Proposes an atomic write of Deno KV. */
   write(request: AtomicWriteRequest): void {
-    this.ask(this.#named({ kind: "atomic_write", ...request }));
+    this.ask(this.#withRetryKey({ kind: "atomic_write", ...request }));
   }
 
   /**
@@ -190,10 +190,12 @@ export class KvClient {
    * sent it first. The copy gets a new random caller.
    */
   sendCopy(): void {
-    const { lastNamed } = this.hearsay;
+    const { lastRetryable } = this.sharedState;
     // Without callers, the copy would have the same bytes as the original, and the log recorder
     // could not tell their entries apart.
-    if (lastNamed !== null && this.#options.hasCaller) this.ask(lastNamed, { isCopy: true });
+    if (lastRetryable !== null && this.#options.hasCaller) {
+      this.ask(lastRetryable, { isCopy: true });
+    }
   }
 
   /**
@@ -201,7 +203,7 @@ export class KvClient {
    * null otherwise.
    */
   lease(command: LeaseCommand, onEnd: (lease: number | null) => void = () => {}): void {
-    this.ask(this.#named(command), {
+    this.ask(this.#withRetryKey(command), {
       onEnd: (answer) => {
         const result = answer?.kind === "applied" ? answer.result : null;
         const isAlive = result?.kind === "lease_granted" || result?.kind === "lease_renewed";
@@ -225,9 +227,9 @@ export class KvClient {
 
   /** Returns a random caller: usually root, often a recent token, and rarely no credential. */
   #caller(): Caller {
-    const { sizes, hearsay } = this;
+    const { sizes, sharedState } = this;
     const dice = this.random();
-    const token = dice < 0.5 ? this.oneOf(hearsay.credentials.slice(-4)) : undefined;
+    const token = dice < 0.5 ? this.oneOf(sharedState.credentials.slice(-4)) : undefined;
     return {
       credential: dice < 0.02 ? "" : token ?? VOUCHED.root,
       address: sizes.padded(this.name, CALLER_FIELD_BYTES_MAX, 16),
@@ -235,14 +237,14 @@ export class KvClient {
     };
   }
 
-  #named<C extends Exclude<Command, { kind: "open_session" | "maintain" }>>(command: C): C {
-    const once = this.#name();
+  #withRetryKey<C extends Exclude<Command, { kind: "open_session" | "maintain" }>>(command: C): C {
+    const once = this.#drawRetryKey();
     return once === null ? command : { ...command, once };
   }
 
-  #name(): RequestKey | null {
+  #drawRetryKey(): RequestKey | null {
     const dice = this.random();
-    if (dice < 0.005) return { session: LONG_GONE, sequence: ++this.#sequence };
+    if (dice < 0.005) return { session: NONEXISTENT_SESSION, sequence: ++this.#sequence };
     if (dice < 0.2) return null;
     if (this.random() >= this.#sessionShare || this.#session === null) {
       return {
@@ -254,9 +256,9 @@ export class KvClient {
 
   #learn(request: KvRequest, answer: KvAnswer | null): void {
     if (answer === null) return;
-    const { hearsay } = this;
+    const { sharedState } = this;
     if (answer.kind === "read") {
-      hearsay.revision = Math.max(hearsay.revision, answer.revision);
+      sharedState.revision = Math.max(sharedState.revision, answer.revision);
       for (const { key, modRevision } of answer.records) this.seen.set(key, modRevision);
       return;
     }
@@ -265,12 +267,12 @@ export class KvClient {
       if (result.reason === "session_expired") this.#onExpired(request);
       return;
     }
-    hearsay.revision = Math.max(hearsay.revision, result.revision);
-    if (result.kind === "lease_granted") hearsay.leases.push(result.lease);
+    sharedState.revision = Math.max(sharedState.revision, result.revision);
+    if (result.kind === "lease_granted") sharedState.leases.push(result.lease);
     if (result.kind !== "committed") return;
     if (this.sizes.isHeavy) this.sizes.spend(encodeResult(result).length);
     if (request.kind !== "read" && this.#options.requests.mayRepeat(request)) {
-      hearsay.lastNamed = request;
+      sharedState.lastRetryable = request;
     }
     this.#learnFrom(result.results);
   }
@@ -282,7 +284,7 @@ export class KvClient {
   #onExpired(request: KvRequest): void {
     const once = "once" in request ? request.once : undefined;
     if (once === undefined || !("session" in once)) return;
-    if (once.session === LONG_GONE) this.marks.hit("a session that never was is refused");
+    if (once.session === NONEXISTENT_SESSION) this.marks.hit("a session that never was is refused");
     if (once.session !== this.#session) return;
     this.marks.hit("a session was forgotten");
     this.#session = null;
@@ -304,4 +306,4 @@ const CALLER_FIELD_BYTES_MAX = 255;
  * The id of a session that never exists. A session's id is the log index of the command that opened
  * it, and index 1 holds another entry.
  */
-const LONG_GONE = 1;
+const NONEXISTENT_SESSION = 1;

@@ -39,11 +39,16 @@ import {
   type Action,
   actionsWithout,
   anyWatch,
-  HOARDING,
+  FILL_STORE_ACTION,
   nextOperation,
   withFavourites,
 } from "./generator.ts";
-import { ClientRequests, FULL_MARK, LEASE_READ_MARKS, readPages } from "./client_requests.ts";
+import {
+  ClientRequests,
+  LEASE_READ_MARKS,
+  QUOTA_REFUSAL_MARK,
+  readPages,
+} from "./client_requests.ts";
 import { ClockRecorder } from "./clock_recorder.ts";
 import { startJanitor } from "./janitor.ts";
 import { ACCOUNTS, EVERYTHING, keyOf } from "./keyspace.ts";
@@ -81,7 +86,7 @@ export const KV: WorkloadKind<CommandResult> = {
     "a watch was told that the past is compacted",
     "a deadline passed",
     UPGRADE_MARK,
-    FULL_MARK,
+    QUOTA_REFUSAL_MARK,
     ...COMMAND_MARKS,
     ...LIMIT_MARKS,
   ],
@@ -107,11 +112,16 @@ class KvWorkload implements Workload {
   readonly #random: Random;
   readonly #marks: Marks;
   readonly #recorder: HistoryRecorder<KvRequest, KvAnswer>;
-  readonly #book: LogRecorder;
+  readonly #logRecorder: LogRecorder;
   readonly #clocks: ClockRecorder;
   readonly #actions: readonly Action[];
   readonly #requests: ClientRequests;
-  readonly #hearsay: SharedState = { revision: 1, leases: [], credentials: [], lastNamed: null };
+  readonly #sharedState: SharedState = {
+    revision: 1,
+    leases: [],
+    credentials: [],
+    lastRetryable: null,
+  };
   readonly #clients: readonly KvClient[];
   readonly #watchers: Watcher[] = [];
   readonly #prober: StaleReadProber;
@@ -128,15 +138,23 @@ class KvWorkload implements Workload {
     this.#recorder = new HistoryRecorder(() => world.queue.nowMs);
     const recorder = this.#recorder;
     const unused = OPTIONAL_KINDS.filter(() => random() < 0.5).flat();
-    const actions = [...actionsWithout(unused), ...isTight ? [HOARDING] : []];
+    const actions = [...actionsWithout(unused), ...isTight ? [FILL_STORE_ACTION] : []];
     this.#actions = isHeavy ? withFavourites(actions, random) : actions;
     const hasCaller = !unused.includes("auth");
     const caller = hasCaller ? { credential: VOUCHED.root, address: "", requestId: "" } : null;
-    const book = this.#book = new LogRecorder(world, [PROBE]);
-    this.#requests = new ClientRequests({ world, random, marks, recorder, book, caller, isTight });
+    const logRecorder = this.#logRecorder = new LogRecorder(world, [PROBE]);
+    this.#requests = new ClientRequests({
+      world,
+      random,
+      marks,
+      recorder,
+      logRecorder,
+      caller,
+      isTight,
+    });
     this.#prober = new StaleReadProber({ world, random, marks, requests: this.#requests });
     this.#clocks = new ClockRecorder(world);
-    for (const each of [book, this.#clocks, new ReportRules(world, marks)]) {
+    for (const each of [logRecorder, this.#clocks, new ReportRules(world, marks)]) {
       world.witnesses.add(each);
     }
     if (isTight) startJanitor(world, this.#requests);
@@ -145,7 +163,7 @@ class KvWorkload implements Workload {
       marks,
       hasCaller,
       requests: this.#requests,
-      hearsay: this.#hearsay,
+      sharedState: this.#sharedState,
       sizes: new Sizes(random, isHeavy ? HEAVY_BYTES : 0),
       dateMs: () => WALL_AT_START_MS + Math.floor(world.queue.nowMs),
     };
@@ -217,7 +235,7 @@ class KvWorkload implements Workload {
       const { invoked, ended } = history[taken.operation]!;
       return { ...taken, invoked, ended: ended! };
     });
-    const journal = this.#book.journal(history);
+    const journal = this.#logRecorder.journal(history);
     return {
       history,
       journal,

@@ -12,7 +12,7 @@ import type { Marks } from "../observe/marks.ts";
 import { guardedKey, lockKey, only } from "./keyspace.ts";
 
 /** An acquisition of a lock. `kv_workload.ts` adds its start and end from the history. */
-export type Taken = Omit<LockHolding, "invoked" | "ended">;
+export type Acquisition = Omit<LockHolding, "invoked" | "ended">;
 
 /** The parts of a client that a `LockUser` needs. */
 export interface LockClient {
@@ -39,7 +39,7 @@ export interface LockClient {
 /** The locking behaviour of one client, which uses one lock at a time. */
 export class LockUser {
   /** All successful acquisitions so far. */
-  readonly holdings: Taken[] = [];
+  readonly holdings: Acquisition[] = [];
   /** All writes that succeeded under a lock. */
   readonly writes: FencedWrite[] = [];
   readonly #client: LockClient;
@@ -61,7 +61,7 @@ export class LockUser {
     const dice = random();
     if (dice < 0.6) this.#write();
     else if (dice < 0.8) this.#client.lease({ kind: "lease_keep_alive", lease: this.#held.lease });
-    else if (dice < 0.95) this.#giveBack();
+    else if (dice < 0.95) this.#release();
     else this.#held = null;
   }
 
@@ -108,7 +108,7 @@ export class LockUser {
     });
   }
 
-  #giveBack(): void {
+  #release(): void {
     const held = this.#held!;
     this.#held = null;
     const { lock } = held;

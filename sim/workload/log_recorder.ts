@@ -27,7 +27,7 @@ export class LogRecorder implements Partial<SimulationObserver> {
   /**
    * The ids of the operations that sent each payload, in the order of sending. The key is Base64.
    */
-  readonly #askers = new Map<string, number[]>();
+  readonly #operationsByPayload = new Map<string, number[]>();
   readonly #own: ReadonlySet<string>;
   readonly #world: Cluster<CommandResult>;
   /** The audit record of the entry that a node is applying at the moment. */
@@ -48,8 +48,8 @@ export class LogRecorder implements Partial<SimulationObserver> {
    */
   onAsked(operation: number, payload: Uint8Array): void {
     const text = textOf(payload);
-    const askers = this.#askers.get(text);
-    if (askers === undefined) this.#askers.set(text, [operation]);
+    const askers = this.#operationsByPayload.get(text);
+    if (askers === undefined) this.#operationsByPayload.set(text, [operation]);
     else if (!askers.includes(operation)) askers.push(operation);
   }
 
@@ -81,7 +81,7 @@ export class LogRecorder implements Partial<SimulationObserver> {
       const isOwn = isLeaderCommand(command) || this.#own.has(text);
       const operation = isOwn
         ? null
-        : answered.get(index) ?? this.#askerOf(text, { history, taken });
+        : answered.get(index) ?? this.#operationOf(text, { history, taken });
       if (operation !== null) taken.add(operation);
       return { index, term, timeMs, caller, command, result, audit, operation };
     });
@@ -93,14 +93,14 @@ export class LogRecorder implements Partial<SimulationObserver> {
    * They differ only in their times, so the earliest one that has no entry yet is chosen,
    * preferably one of unknown outcome.
    */
-  #askerOf(
+  #operationOf(
     text: string,
     { history, taken }: {
       readonly history: readonly KvOperation[];
       readonly taken: ReadonlySet<number>;
     },
   ): number {
-    const askers = this.#askers.get(text) ?? [];
+    const askers = this.#operationsByPayload.get(text) ?? [];
     const free = askers.filter((id) => !taken.has(id));
     const unknown = free.find((id) => history[id]?.outcome.kind === "unknown");
     return unknown ?? free[0] ?? askers[0] ?? NOBODY;

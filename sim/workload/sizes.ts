@@ -25,7 +25,7 @@ export const KEY_COST_BYTES = 1_500;
 export class Sizes {
   readonly #random: Random;
   /** For each size limit used so far, whether this run prefers sizes near that limit. */
-  readonly #pressed = new Map<number, boolean>();
+  readonly #prefersNearLimit = new Map<number, boolean>();
   #bytesLeft: number;
 
   /**
@@ -62,7 +62,9 @@ export class Sizes {
     const most = this.isHeavy ? limit : Math.min(limit, light);
     const dice = this.#random();
     if (dice < 0.12) return Math.max(1, dice < 0.09 ? most : most - 1);
-    const least = dice < 0.9 && this.isHeavy && this.#isPressed(limit) ? Math.ceil(most / 20) : 1;
+    const least = dice < 0.9 && this.isHeavy && this.#isNearLimitPreferred(limit)
+      ? Math.ceil(most / 20)
+      : 1;
     return Math.floor(logUniform(this.#random, { least, most: most + 1 }));
   }
 
@@ -80,8 +82,8 @@ export class Sizes {
     return text.padEnd(this.upTo(limit, light), ".");
   }
 
-  #isPressed(limit: number): boolean {
-    if (!this.#pressed.has(limit)) this.#pressed.set(limit, this.#random() < 0.5);
-    return this.#pressed.get(limit)!;
+  #isNearLimitPreferred(limit: number): boolean {
+    if (!this.#prefersNearLimit.has(limit)) this.#prefersNearLimit.set(limit, this.#random() < 0.5);
+    return this.#prefersNearLimit.get(limit)!;
   }
 }

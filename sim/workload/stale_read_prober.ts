@@ -57,7 +57,7 @@ export class StaleReadProber {
 
   #lookLater(): void {
     const { world, random } = this.#options;
-    world.queue.after(randomExponentialMs(random, LOOK_MS_MEAN), () => {
+    world.queue.after(randomExponentialMs(random, PROBE_MS_MEAN), () => {
       if (this.#isOver) return;
       if (this.#openCount < OPEN_MAX) this.#look();
       this.#lookLater();
@@ -80,11 +80,11 @@ export class StaleReadProber {
     const value = keyToBytes(keyOf(`skeptic.${++this.#values}`));
     const put = { kind: "put", key: KEY, value, encoding: "text" } as const;
     this.#ask(node, { kind: "commit", operations: [put] }, {
-      onEnd: (answer) => answer?.kind === "applied" && this.#doubtAllBut(node),
+      onEnd: (answer) => answer?.kind === "applied" && this.#readAtOtherNodes(node),
     });
   }
 
-  #doubtAllBut(writer: Node): void {
+  #readAtOtherNodes(writer: Node): void {
     const { world, marks } = this.#options;
     const term = writer.status()?.term ?? 0;
     for (const node of world.nodes) {
@@ -131,7 +131,7 @@ const KEY = keyOf("hot/0");
  * The mean time between two probes. It is short enough to fall between an election and the moment
  * at which the old leader learns of it.
  */
-const LOOK_MS_MEAN = 20;
+const PROBE_MS_MEAN = 20;
 /** The probability that a probe sends a read when only one node believes that it leads. */
 const IDLE_RATE = 1 / 50;
 /**

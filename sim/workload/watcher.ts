@@ -45,7 +45,7 @@ export class Watcher {
   readonly #messages: WatchedMessage[] = [];
   #cursor: WatchCursor;
   /** The first revision that the client has not received. The watch resumes from this revision. */
-  #untold: number;
+  #nextRevision: number;
   #node: SimulatedNode<CommandResult> | null = null;
   #life = 0;
   #isOver = false;
@@ -55,7 +55,7 @@ export class Watcher {
     this.#options = options;
     this.#plan = plan;
     this.#cursor = new WatchCursor(plan, plan.revision);
-    this.#untold = plan.revision;
+    this.#nextRevision = plan.revision;
     this.#lookLater();
   }
 
@@ -110,13 +110,13 @@ export class Watcher {
     if (isElsewhere) marks.hit("a watch went on at another node");
     this.#node = node;
     this.#life = node.life;
-    this.#cursor = new WatchCursor(this.#plan, this.#untold);
-    if ((node.machine?.revision ?? 0) + 1 < this.#untold) {
+    this.#cursor = new WatchCursor(this.#plan, this.#nextRevision);
+    if ((node.machine?.revision ?? 0) + 1 < this.#nextRevision) {
       marks.hit("a watch came to a node that was behind it");
     }
   }
 
-  #take(source: WatchSource, steps: number = LOOK_STEPS): WatchNotice | null {
+  #take(source: WatchSource, steps: number = POLL_STEPS_MAX): WatchNotice | null {
     return this.#cursor.take(source, steps) ??
       (this.#cursor.next <= source.revision ? this.#cursor.bookmark(source) : null);
   }
@@ -124,10 +124,10 @@ export class Watcher {
   #note(notice: WatchNotice, node: string): void {
     const { moment, marks } = this.#options;
     this.#messages.push({ ...notice, at: moment(), node });
-    this.#untold = notice.revision + 1;
+    this.#nextRevision = notice.revision + 1;
     if (notice.kind !== "compacted") return;
     marks.hit("a watch was told that the past is compacted");
-    this.#cursor = new WatchCursor(this.#plan, this.#untold);
+    this.#cursor = new WatchCursor(this.#plan, this.#nextRevision);
   }
 }
 
@@ -136,4 +136,4 @@ const NOTICES_MAX = 16;
  * The most work that the cursor may do in one call. It is small, so that reading one revision often
  * takes several polls, with a crash or a compaction between them.
  */
-const LOOK_STEPS = 16;
+const POLL_STEPS_MAX = 16;

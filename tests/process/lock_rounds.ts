@@ -102,7 +102,7 @@ class Workers implements AsyncDisposable {
   }
 
   async #live(death: AbortController): Promise<void> {
-    await using worker = this.#root.mortal(death.signal);
+    await using worker = this.#root.forkDisconnectable(death.signal);
     this.#deaths.set(worker, death);
     death.signal.addEventListener("abort", () => void worker.kv.close());
     while (!death.signal.aborted) {

@@ -6,7 +6,7 @@ import type { KvStateMachine } from "@raftkv/core/kv";
 import { FAULT_CLASSES, KV, runSeed } from "@raftkv/sim";
 import { isWithin } from "../../sim/history/kv_operation.ts";
 import { readPages } from "../../sim/workload/client_requests.ts";
-import { DISPENSABLE } from "../../sim/workload/janitor.ts";
+import { DELETABLE_RANGES } from "../../sim/workload/janitor.ts";
 import { EVERYTHING } from "../../sim/workload/keyspace.ts";
 import { heavy } from "../support/heavy.ts";
 
@@ -23,7 +23,7 @@ Deno.test(
     const record = (machine: KvStateMachine) => {
       for (const { key } of readPages(machine, { ...EVERYTHING, limit: Infinity })) {
         hasSeenGuarded ||= key.startsWith("guarded/");
-        const isDeleted = DISPENSABLE.some((range) => isWithin(range, key));
+        const isDeleted = DELETABLE_RANGES.some((range) => isWithin(range, key));
         if (!isDeleted && !HARMLESS.test(key)) kept.add(key);
       }
     };

@@ -31,7 +31,7 @@ export const BACKUP_FLAGS = {
 };
 
 /** The time in which a node writes as many backups as it keeps, and so replaces all earlier ones. */
-export const ROTATION_MS = 11_000;
+export const BACKUP_ROTATION_MS = 11_000;
 
 /** Checks which scheduled backups the nodes of one machine keep and delete. */
 export class BackupChecker {
@@ -107,7 +107,7 @@ export class BackupChecker {
    * Corrupts the latest intact backup by removing its last byte. Returns whether there was such a
    * backup.
    */
-  maybeDamageLast(): boolean {
+  maybeCorruptLast(): boolean {
     const written = this.good.at(-1);
     if (written === undefined) return false;
     const store = this.#stores.get(written);

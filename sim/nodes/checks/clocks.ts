@@ -21,7 +21,7 @@ import type { Machine } from "../site/machine.ts";
 const HOUR_MS = 3_600_000;
 
 /** The lifetimes of a key that must expire during the check, and of one that must not. */
-const LIVES_MS = { short: 2_000, long: HOUR_MS };
+const KEY_LIFETIMES_MS = { short: 2_000, long: HOUR_MS };
 
 /** The time in which the members compare their clocks, and the leader deletes what is due. */
 const REACTION_MS = 2_500;
@@ -44,7 +44,7 @@ export const CLOCK_JUMP: Procedure = {
     using denoKv = await openKv(
       connectOptionsOf(operator.programFor(members.map(({ url }) => url))),
     );
-    for (const [key, ms] of Object.entries(LIVES_MS)) {
+    for (const [key, ms] of Object.entries(KEY_LIFETIMES_MS)) {
       await job.retry(
         "a write",
         () => operator.command((kv) => kv.put(key, 1, { ttl: ms / 1_000 })),
@@ -53,8 +53,8 @@ export const CLOCK_JUMP: Procedure = {
     }
     const wrong = prng.chance(0.25) ? members : [site.leader ?? members[0]!];
     await jump(job, wrong);
-    await world.sleep(LIVES_MS.short + REACTION_MS);
-    for (const key of Object.keys(LIVES_MS)) {
+    await world.sleep(KEY_LIFETIMES_MS.short + REACTION_MS);
+    for (const key of Object.keys(KEY_LIFETIMES_MS)) {
       const check = (kind: string, isThere: boolean) => {
         if (isThere === (key === "long")) return;
         world.fail("clocks", `A key with a ${key} ${kind} ${isThere ? "stays" : "has expired"}`);

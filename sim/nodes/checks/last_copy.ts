@@ -17,7 +17,7 @@ import { keyFromText } from "@raftkv/core/kv";
 import { runHealth } from "../operator/health.ts";
 import type { Job } from "../operator/operator.ts";
 import { recoverOn } from "../operator/recover.ts";
-import { DATA, type Machine } from "../site/machine.ts";
+import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { Drive } from "../world/drive.ts";
 import { allServe, SERVING_MS_MAX } from "./serving.ts";
 
@@ -92,7 +92,7 @@ async function keysOn(
   },
 ): Promise<Set<string>> {
   const drive = new Drive(job.prng, 0);
-  machine.drive.copyTo(drive, DATA);
+  machine.drive.copyTo(drive, DATA_DIRECTORY);
   const { state } = await recoverOn(job, { drive, id: machine.nodeId!, url: machine.url });
   return new Set(keys.filter((key) => {
     const record = state.get(keyFromText(key)!);

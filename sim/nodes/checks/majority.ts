@@ -49,7 +49,7 @@ export async function checkMajority(operator: Operator, prng: Prng): Promise<voi
       if (prng.chance(0.5)) machine.kill();
       else machine.cutPower();
     }
-    if (await demandService(operator, majority)) {
+    if (await requireService(operator, majority)) {
       const strays = site.strays.filter((each) => !others.includes(each));
       for (const stray of strays) await checkStray(operator, { stray, majority });
     }
@@ -98,7 +98,7 @@ function hasUrlOf(configuration: Configuration | null, { nodeId, url }: Machine)
  * Starts the machines of `majority`, and fails the run unless each voter among them serves a write
  * and a read in time. Returns whether they all did, and are still a majority.
  */
-async function demandService(operator: Operator, majority: readonly Machine[]): Promise<boolean> {
+async function requireService(operator: Operator, majority: readonly Machine[]): Promise<boolean> {
   const { site } = operator;
   const { world, store: { configurations } } = site;
   await Promise.all(majority.filter(({ run }) => run?.isStopping).map((machine) => machine.stop()));

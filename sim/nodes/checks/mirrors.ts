@@ -30,7 +30,7 @@ export interface MirrorReader {
   /** Whether the program's client may have switched to another store. */
   readonly mayHaveMoved: () => boolean;
   /** Whether the program's store was replaced by one that no client can tell from the original. */
-  readonly isMisled: () => boolean;
+  readonly wasStoreReplacedUnnoticed: () => boolean;
 }
 
 /** Formats a mirror's keys and values as text, in the format of {@linkcode describeRows}. */
@@ -46,14 +46,14 @@ export function describeState(state: MirrorState<string>): string {
  */
 export async function checkStates(
   mirror: Mirror<string>,
-  { name, world, history, mayHaveMoved, isMisled }: MirrorReader,
+  { name, world, history, mayHaveMoved, wasStoreReplacedUnnoticed }: MirrorReader,
 ): Promise<void> {
   let last = 0;
   for await (const state of mirror.states()) {
     const { revision } = state;
     const shown = describeState(state);
     const stored = history.at(revision);
-    if (!stored.includes(shown) && !isMisled()) {
+    if (!stored.includes(shown) && !wasStoreReplacedUnnoticed()) {
       const lines = [`${name} shows at ${revision}: ${shown}`, "The store had:", ...stored];
       world.fail("mirror", lines.join("\n"));
     }

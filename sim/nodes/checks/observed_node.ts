@@ -201,7 +201,7 @@ export class ObservedNode implements ObservableNode {
     if (isRecorded || !voters.includes(peer) || !voters.includes(this.id)) return;
     if (!isOtherDirectory(this.#store.history.incarnationOf(peer), incarnation)) return;
     this.#world.note(`${this.id} takes the emptied ${peer} for a founder that starts late`);
-    this.#store.onTakenForLate(incarnation);
+    this.#store.onEmptiedMemberAccepted(incarnation);
   }
 
   #followStateMachine(): void {

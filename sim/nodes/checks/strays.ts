@@ -37,7 +37,7 @@ import { allServe, SERVING_MS_MAX } from "./serving.ts";
  * A node that runs on the data of another store (a stray), and a majority of the real store's
  * members.
  */
-export interface Sides {
+export interface StrayAndMajority {
   readonly stray: Machine;
   readonly majority: readonly Machine[];
 }
@@ -48,19 +48,22 @@ export interface Sides {
  */
 export async function checkStray(
   operator: Operator,
-  { stray, majority }: Sides,
+  { stray, majority }: StrayAndMajority,
 ): Promise<void> {
   operator.site.world.hit("a majority serves beside a stray node");
   await checkTwoStoresNamed(operator, [...majority, stray]);
   await checkNewClient(operator, [...majority, stray]);
-  await checkYielding(operator, { stray, majority });
+  await checkEmptiedFounderExits(operator, { stray, majority });
 }
 
 /**
  * If `stray` is the cluster's original sole member, which has lost its data and bootstrapped a new
  * store, checks that it exits while the real majority serves (I68).
  */
-export async function checkYielding(operator: Operator, { stray, majority }: Sides): Promise<void> {
+export async function checkEmptiedFounderExits(
+  operator: Operator,
+  { stray, majority }: StrayAndMajority,
+): Promise<void> {
   const { site } = operator;
   const { world } = site;
   if (!isEmptiedFounder(site, stray)) return;

@@ -21,7 +21,7 @@ export const EMBEDDED: Feature = {
 };
 
 /** Returns the client option `direct`, with which a program calls its node without a connection. */
-export function directWayOf(site: VirtualCluster, program: Program): DirectChannel {
+export function directChannelOf(site: VirtualCluster, program: Program): DirectChannel {
   return directChannel((request) => {
     const destination = destinationOf(site, program);
     if (destination === null || destination.machine.isStray) return Promise.resolve(null);

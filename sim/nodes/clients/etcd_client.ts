@@ -14,7 +14,7 @@ import {
   type Count,
   type Entry,
   Failure,
-  type Hold,
+  type HeldLock,
   type LockOptions,
   noResponse,
   type Program,
@@ -127,7 +127,7 @@ export class EtcdClient implements StoreClient {
     }
   }
 
-  async withLock({ ttl }: LockOptions, work: (hold: Hold) => Promise<void>): Promise<void> {
+  async withLock({ ttl }: LockOptions, work: (hold: HeldLock) => Promise<void>): Promise<void> {
     const { id: lease } = await this.#call("leaseGrant", { ttl });
     const { key } = await this.#call("lock", { name: bytesOf("own/etcd-lock"), lease });
     const put = async (name: string, value: number) => {

@@ -24,7 +24,7 @@ import type { Feature } from "../plan.ts";
 import type { Storm } from "../storm.ts";
 import { LEARN_MS, Specialists } from "../workloads/specialists.ts";
 import type { VirtualLoad } from "./load.ts";
-import { judgeError, type VirtualUser } from "./virtual_user.ts";
+import { failUnlessExpected, type VirtualUser } from "./virtual_user.ts";
 
 /**
  * The two optional features of a run that test failover: clients lose their first node, or all
@@ -59,7 +59,7 @@ export async function startSpecialists(
   const specialists = new Specialists<VirtualUser>(
     () =>
       load.createUser({ endpoints: prng.chance(0.8) ? urls.slice(0, 1) : urls, discover: true }),
-    (error) => judgeError(site, error, { who: "a specialist", rule: "failover" }),
+    (error) => failUnlessExpected(site, error, { who: "a specialist", rule: "failover" }),
   );
   const probe = () =>
     storm.finish("probe", (job) => load.asRoot(job, "failover", (root) => specialists.probe(root)));

@@ -17,7 +17,7 @@
 //   connected to a stray (a node of another store). It is then restarted. `long_lived.ts` checks
 //   which store a client chooses.
 // - A loaded mirror need not be current if its client cannot notice that the store was replaced
-//   (`Store.passesFor`). Its service must still be listed.
+//   (`Store.isIndistinguishableFrom`). Its service must still be listed.
 // - A call may fail with `different_clusters` after the service has connected to a stray, or after
 //   the store was replaced.
 // - The check deletes the meddler's keys that have no lease, since a service would wait for them
@@ -37,7 +37,7 @@ import { isFailure } from "../workloads/checkers/failures.ts";
 import type { Prng } from "../world/prng.ts";
 import { Process } from "../world/process.ts";
 import { connectOptionsOf } from "./native_client.ts";
-import { judgeError, USER_ADDRESSES } from "./virtual_user.ts";
+import { failUnlessExpected, USER_ADDRESSES } from "./virtual_user.ts";
 
 /**
  * The optional feature of a run in which simulated services use the client's `mirror` and
@@ -95,7 +95,7 @@ export class Fleet {
    * Whether a check is in progress. No other client edits the keys then, and no service is ended at
    * random.
    */
-  #isCalm = false;
+  #isChecking = false;
   #isOver = false;
 
   constructor(operator: Operator) {
@@ -112,7 +112,7 @@ export class Fleet {
   start(): void {
     this.#repeat(POLL_MS, () => this.#supervise());
     this.#repeat(MEDDLING_MS_MEAN, async () => {
-      if (!this.#isCalm) await this.#operator.command((kv) => this.#meddle(kv));
+      if (!this.#isChecking) await this.#operator.command((kv) => this.#meddle(kv));
     });
   }
 
@@ -122,7 +122,7 @@ export class Fleet {
    */
   async check(): Promise<void> {
     const { world, store } = this.#site;
-    this.#isCalm = true;
+    this.#isChecking = true;
     await this.#settle();
     world.hit("a fleet is listed and current");
     if ([...this.#services].some(({ firstStore }) => firstStore !== store)) {
@@ -138,7 +138,7 @@ export class Fleet {
         world.fail("registration", `${service.name} is listed after its close`);
       }
     }
-    this.#isCalm = false;
+    this.#isChecking = false;
   }
 
   /** Closes all services, and waits until their keys are gone. */
@@ -162,7 +162,7 @@ export class Fleet {
   #supervise(): void {
     const prng = this.#prng;
     for (const service of this.#services) {
-      if (this.#isCalm || !prng.chance(POLL_MS / LIFE_MS_MEAN)) continue;
+      if (this.#isChecking || !prng.chance(POLL_MS / LIFE_MS_MEAN)) continue;
       if (prng.chance(0.3)) this.#kill(service);
       else this.#site.world.spawn(() => this.#close(service));
     }
@@ -190,8 +190,8 @@ export class Fleet {
       .then((registration) => service.registration = registration)
       .catch((error) => this.#onRejected(service, { error, rule: "registration" }));
     const mayHaveMoved = () => this.#mayHaveMoved(service);
-    const isMisled = () => this.#site.store.passesFor(store);
-    const reader = { name, world, history: this.#history, mayHaveMoved, isMisled };
+    const wasStoreReplacedUnnoticed = () => this.#site.store.isIndistinguishableFrom(store);
+    const reader = { name, world, history: this.#history, mayHaveMoved, wasStoreReplacedUnnoticed };
     kv.mirror<string>(PREFIX)
       .then((mirror) => checkStates(service.mirror = mirror, reader))
       .catch((error) => this.#onRejected(service, { error, rule: "mirror" }));
@@ -201,7 +201,7 @@ export class Fleet {
     if (!this.#services.has(service) && error instanceof DOMException) return;
     const isSplit = isFailure(error) && error.code === "different_clusters";
     if (!isSplit || !this.#mayHaveMoved(service)) {
-      judgeError(this.#site, error, { who: service.name, rule });
+      failUnlessExpected(this.#site, error, { who: service.name, rule });
     }
     this.#kill(service);
   }
@@ -286,7 +286,7 @@ export class Fleet {
       if (!rows.some((row) => row.name === wanted && this.#checker.isListed(row))) {
         return { rule: "registration", what: `${name} does not list ${wanted}` };
       }
-      if (mirror !== undefined && this.#site.store.passesFor(firstStore)) continue;
+      if (mirror !== undefined && this.#site.store.isIndistinguishableFrom(firstStore)) continue;
       const shown = mirror && describeState(mirror.state);
       if (shown !== describeRows(rows)) return { rule: "mirror", what: `${name} shows: ${shown}` };
     }

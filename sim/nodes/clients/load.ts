@@ -37,14 +37,14 @@ import type { Prng } from "../world/prng.ts";
 import { destinationOf, hasStayedUp } from "./node_checks.ts";
 import { NODE_READS, NodeReads } from "./node_reads.ts";
 import { QuietWatch } from "./quiet_watch.ts";
-import { judgeError, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
+import { failUnlessExpected, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
 
 /** The workloads that every run has. Most runs omit the others, so that each gets enough steps. */
-const ALWAYS: readonly string[] = ["numbers", "locks"];
+const MANDATORY_WORKLOADS: readonly string[] = ["numbers", "locks"];
 
 /** The workloads that a run's plan may enable. With `access`, all clients need tokens. */
 export const OPTIONAL_WORKLOADS: readonly Feature[] = Object.keys(WORKLOADS)
-  .filter((name) => !ALWAYS.includes(name))
+  .filter((name) => !MANDATORY_WORKLOADS.includes(name))
   .map((name) => ({
     name,
     what: "clients also run this workload",
@@ -52,7 +52,7 @@ export const OPTIONAL_WORKLOADS: readonly Feature[] = Object.keys(WORKLOADS)
   }));
 
 /** The protocols of the client slots. Each slot has one current program, which gets new steps. */
-const ROWS = ["native", "native", "plain", "plain", "etcd", "denoKv"] as const;
+const SLOT_PROTOCOLS = ["native", "native", "plain", "plain", "etcd", "denoKv"] as const;
 
 /**
  * The mean number of steps after which a slot gets a new program, which knows the current
@@ -68,19 +68,19 @@ const STEP_SHARE = 0.07;
 /** The time in which a request ends by its own timeout, even if its node is gone. */
 const REQUEST_MS_MAX = 7_000;
 
-interface Running extends Workload {
+interface RunningWorkload extends Workload {
   readonly name: string;
   readonly scenario: Scenario;
 }
 
 /** The name under which a step is traced, and the rule that a failed assertion breaks. */
-type StepKind = Pick<Running, "name" | "rule">;
+type StepKind = Pick<RunningWorkload, "name" | "rule">;
 
 interface Step {
   readonly what: string;
   readonly workload: StepKind;
   /** Whether the run still requires this step to end. */
-  readonly isOwed: () => boolean;
+  readonly mustEnd: () => boolean;
 }
 
 /**
@@ -94,9 +94,9 @@ export class VirtualLoad implements Load {
   readonly #site: VirtualCluster;
   readonly #name: string;
   readonly #prng: Prng;
-  readonly #workloads: readonly Running[];
+  readonly #workloads: readonly RunningWorkload[];
   readonly #users: VirtualUser[] = [];
-  readonly #rows: (VirtualUser | undefined)[] = [];
+  readonly #slots: (VirtualUser | undefined)[] = [];
   readonly #steps = new Set<Step>();
   readonly #nodeReads: NodeReads | null;
   #quietWatch: QuietWatch | null = null;
@@ -121,7 +121,7 @@ export class VirtualLoad implements Load {
       hasDateJumped,
     };
     this.#workloads = Object.entries(WORKLOADS)
-      .filter(([name]) => ALWAYS.includes(name) || faults.includes(name))
+      .filter(([name]) => MANDATORY_WORKLOADS.includes(name) || faults.includes(name))
       .map(([name, workload]) => ({ ...workload, name, scenario: workload.create(context) }));
     this.#nodeReads = !faults.includes(NODE_READS.name) ? null : new NodeReads(site, {
       ledger: this.ledger,
@@ -133,7 +133,7 @@ export class VirtualLoad implements Load {
   }
 
   get open(): ReadonlySet<Step> {
-    return new Set(this.#steps.values().filter(({ isOwed }) => isOwed()));
+    return new Set(this.#steps.values().filter(({ mustEnd }) => mustEnd()));
   }
 
   /**
@@ -179,7 +179,7 @@ export class VirtualLoad implements Load {
   }
 
   /** Compares all responses that the programs have received with the final state. */
-  async judge(job: Job): Promise<void> {
+  async checkFinalState(job: Job): Promise<void> {
     const { ledger } = this;
     const isForeign = (key: string) => !LEDGER_PREFIXES.some((prefix) => key.startsWith(prefix));
     await this.asRoot(job, "acknowledged", async ({ kv }) => {
@@ -202,7 +202,7 @@ export class VirtualLoad implements Load {
     const root = this.createUser({ endpoints, token: site.application.token, timeoutMs: 5_000 });
     await job.retry(`a check of "${rule}"`, () =>
       work(root).catch((error) => {
-        judgeError(site, error, { who: root.name, rule });
+        failUnlessExpected(site, error, { who: root.name, rule });
         throw error;
       }));
     root.kill();
@@ -235,13 +235,13 @@ export class VirtualLoad implements Load {
   ): Promise<boolean> {
     const who = `${user.name} ${workload.name}`;
     const what = `${who}, begun at ${this.#site.world.nowMs} ms`;
-    const step = { what, workload, isOwed: this.#debtOf(user) };
+    const step = { what, workload, mustEnd: this.#mustEndCheckOf(user) };
     this.#steps.add(step);
     try {
       await requests();
       return true;
     } catch (error) {
-      judgeError(this.#site, error, { rule: workload.rule, who });
+      failUnlessExpected(this.#site, error, { rule: workload.rule, who });
       return false;
     } finally {
       this.#steps.delete(step);
@@ -254,7 +254,7 @@ export class VirtualLoad implements Load {
     return user;
   }
 
-  #drawWorkload(): Running {
+  #drawWorkload(): RunningWorkload {
     const [numbers, ...others] = this.#workloads;
     const drawn = others.find(() => this.#prng.chance(STEP_SHARE));
     const { length } = [...this.open].filter(({ workload }) => workload === drawn);
@@ -262,14 +262,14 @@ export class VirtualLoad implements Load {
   }
 
   #drawUser(): VirtualUser {
-    const row = Math.floor(this.#prng.between(0, ROWS.length));
-    const known = this.#rows[row];
+    const row = Math.floor(this.#prng.between(0, SLOT_PROTOCOLS.length));
+    const known = this.#slots[row];
     if (known?.program.process.isAlive && !this.#prng.chance(1 / STEPS_OF_A_PROGRAM)) return known;
-    return this.#rows[row] = this.#addUser({ protocol: ROWS[row]! });
+    return this.#slots[row] = this.#addUser({ protocol: SLOT_PROTOCOLS[row]! });
   }
 
   /** Returns a function that tells whether a step which begins now is still required to end. */
-  #debtOf({ client, program }: VirtualUser): () => boolean {
+  #mustEndCheckOf({ client, program }: VirtualUser): () => boolean {
     const site = this.#site;
     const endMs = site.world.nowMs + REQUEST_MS_MAX;
     const destination = destinationOf(site, program);

@@ -30,7 +30,7 @@ import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { Process } from "../world/process.ts";
 import { connectOptionsOf } from "./native_client.ts";
 import { Failure, type Program } from "./store_client.ts";
-import { judgeError } from "./virtual_user.ts";
+import { failUnlessExpected } from "./virtual_user.ts";
 
 /** An acknowledged write. */
 interface Write {
@@ -51,7 +51,7 @@ interface LongLivedClient {
    * Whether a write succeeded before the client connected to any node of another store. If so, the
    * client began at the real store.
    */
-  hasBegunRight?: boolean;
+  hasBegunAtRealStore?: boolean;
   /** The times at which the client's requests began. */
   readonly startsMs: number[];
   last: Write | null;
@@ -70,7 +70,7 @@ export class LongLivedClients {
   isBusy = false;
   readonly #operator: Operator;
   readonly #site: VirtualCluster;
-  readonly #present = new Map<string, LongLivedClient>();
+  readonly #current = new Map<string, LongLivedClient>();
   /** The time since which each leader has had its quorum, without any fault. */
   readonly #steadyMs = new WeakMap<NodeRun, number>();
   #count = 0;
@@ -92,7 +92,7 @@ export class LongLivedClients {
   /** Kills the two clients. */
   end(): void {
     this.#isOver = true;
-    for (const { program } of this.#present.values()) program.process.kill({ isPowerCut: false });
+    for (const { program } of this.#current.values()) program.process.kill({ isPowerCut: false });
   }
 
   /**
@@ -103,7 +103,7 @@ export class LongLivedClients {
     const { world, members } = this.#site;
     const startMs = world.nowMs;
     const stuck = () =>
-      this.#present.values().find(({ program, last }) =>
+      this.#current.values().find(({ program, last }) =>
         (last?.startMs ?? 0) < startMs &&
         [...members].some(({ url }) => program.endpoints.includes(url))
       );
@@ -120,7 +120,7 @@ export class LongLivedClients {
       const { process, endpoints } = user.program;
       const isOutdated = [...site.machines].some(({ url }) => !endpoints.includes(url));
       // A client that began with the store of a stray needs a restart once the stray is gone.
-      const isMisled = !user.hasBegunRight && site.strays.length === 0 &&
+      const isMisled = !user.hasBegunAtRealStore && site.strays.length === 0 &&
         site.straysMetBy(process).length > 0;
       if (isMisled || (!this.isBusy && prng.chance(isOutdated ? 0.5 : 0.05))) {
         process.kill({ isPowerCut: false });
@@ -153,7 +153,7 @@ export class LongLivedClients {
       last: null,
       seesUnknownStore,
     };
-    this.#present.set(transport, user);
+    this.#current.set(transport, user);
     return user;
   }
 
@@ -169,13 +169,13 @@ export class LongLivedClients {
     const strays = site.straysMetBy(user.program.process);
     if (result instanceof Failure) {
       const askedMs = user.startsMs.findLast((ms) => ms <= write.startMs - STRAY_MEMORY_MS) ?? 0;
-      const seesStray = strays.some(({ seenMs }) => !user.hasBegunRight || seenMs > askedMs);
+      const seesStray = strays.some(({ seenMs }) => !user.hasBegunAtRealStore || seenMs > askedMs);
       const hasTwoStores = seesStray || sawUnknownStore || user.seesUnknownStore();
       if (result.code === "different_clusters" && hasTwoStores) return;
-      return judgeError(site, result, { who: user.name, rule: "oneStore" });
+      return failUnlessExpected(site, result, { who: user.name, rule: "oneStore" });
     }
     site.world.note(`${user.name} put ${key}: ${result.revision}`);
-    user.hasBegunRight ||= strays.length === 0;
+    user.hasBegunAtRealStore ||= strays.length === 0;
     if (site.strays.length > 0) await this.#checkSameStore(user, write);
     user.last = write;
   }

@@ -76,21 +76,27 @@ export function withNodeChecks(client: StoreClient, caller: Caller): StoreClient
     return response;
   };
   const request = () => ({ ...caller, destination: isPlain ? destinationOf(site, program) : null });
-  const read = <T>(response: Promise<T>) => withLeader(response, { ...request(), isWrite: false });
+  const read = <T>(response: Promise<T>) =>
+    checkSurvivesLeaderChange(response, { ...request(), isWrite: false });
   return {
     isPlain,
     storeKeyOf,
     withLock: client.withLock?.bind(client),
     put: (key, value) =>
-      traced(`put ${key}`, withLeader(client.put(key, value), { ...request(), isWrite: true })),
+      traced(
+        `put ${key}`,
+        checkSurvivesLeaderChange(client.put(key, value), { ...request(), isWrite: true }),
+      ),
     get: (key) => traced(`get ${key}`, read(client.get(key))),
     count: client.count && ((prefix, consistency) => {
       const response = client.count!(prefix, consistency);
-      const checked = consistency === "stale" ? fromOwnState(response, request()) : read(response);
+      const checked = consistency === "stale"
+        ? checkStaleRead(response, request())
+        : read(response);
       return traced(`${consistency} count`, checked);
     }),
     watch: client.watch && async function* (prefix, signal) {
-      const checkRevision = pastCheckOf(caller);
+      const checkRevision = minimumRevisionCheckOf(caller);
       for await (const message of client.watch!(prefix, signal)) {
         // The real client may start a watch at the revision of its own last write, and not at the
         // node's current one. Only plain clients are therefore checked.
@@ -109,7 +115,7 @@ interface Request extends Caller {
 }
 
 /** Checks that a write or a linearizable read does not fail because the leader changes (I58). */
-async function withLeader<T>(
+async function checkSurvivesLeaderChange<T>(
   response: Promise<T>,
   { site, program: { timeoutMs }, destination, isWrite }: Request & { readonly isWrite: boolean },
 ): Promise<T> {
@@ -127,7 +133,7 @@ async function withLeader<T>(
     if (before?.leaderId && run.status!.term > before.term) {
       world.hit("a plain write outlives a change of leader");
     }
-  } else if (code !== null && LEADERLESS.has(code)) {
+  } else if (code !== null && LEADER_CHANGE_CODES.has(code)) {
     const leftMs = Math.round(startMs + timeoutMs - world.nowMs);
     check.leaderChange(world.nowMs >= endMs, `${code} with ${leftMs} ms left`);
     // The request had reached the node by `arrivedMs`. A node proposes writes in the order of their
@@ -141,9 +147,9 @@ async function withLeader<T>(
 }
 
 /** Checks that a stale read shows at least the state that the node had before its start (I57). */
-async function fromOwnState(response: Promise<Count>, request: Request): Promise<Count> {
+async function checkStaleRead(response: Promise<Count>, request: Request): Promise<Count> {
   const { site, destination } = request;
-  const checkRevision = pastCheckOf(request);
+  const checkRevision = minimumRevisionCheckOf(request);
   const isOwed = destination?.machine.past.mustServeStaleReads === true &&
     destination.machine.isHealthy;
   const code = await response.then(() => null, (error) => isFailure(error) ? error.code : "");
@@ -161,7 +167,7 @@ async function fromOwnState(response: Promise<Count>, request: Request): Promise
 }
 
 /** Returns a function that fails if a revision is older than the caller's node may show (I57). */
-function pastCheckOf({ site, program, isPinned }: Caller): (revision: number) => void {
+function minimumRevisionCheckOf({ site, program, isPinned }: Caller): (revision: number) => void {
   const past = machineOf(site, program)?.past;
   const least = past?.revision ?? 0;
   return (revision) => {
@@ -175,7 +181,7 @@ function machineOf({ machines }: VirtualCluster, { endpoints }: Program): Machin
   return [...machines].find(({ url }) => url === endpoints[0]);
 }
 
-const LEADERLESS: ReadonlySet<string> = new Set([
+const LEADER_CHANGE_CODES: ReadonlySet<string> = new Set([
   "no_leader",
   "leadership_lost",
   "overloaded",

@@ -27,7 +27,7 @@ import { WatchChecker } from "../workloads/checkers/watch_checker.ts";
 import { EtcdClient, type EtcdResponse, messagesOf } from "./etcd_client.ts";
 import { type Destination, destinationOf, hasStayedUp } from "./node_checks.ts";
 import type { Program } from "./store_client.ts";
-import { judgeError } from "./virtual_user.ts";
+import { failUnlessExpected } from "./virtual_user.ts";
 
 /** The keys of one watch, and the progress of that watch. */
 interface Keys {
@@ -39,7 +39,7 @@ interface Keys {
    * The number of changes to the watched keys whose revision is unknown: failed or unfinished
    * writes, and expiries.
    */
-  doubts: number;
+  unknownChangeCount: number;
   checker?: WatchChecker;
 }
 
@@ -144,8 +144,8 @@ export class QuietWatch {
 
   #onCanceled({ compactRevision }: EtcdResponse): void {
     const { world, store } = this.#site;
-    const { next, doubts, matches } = this.#keys;
-    const mayHaveMissed = doubts > 0 ||
+    const { next, unknownChangeCount, matches } = this.#keys;
+    const mayHaveMissed = unknownChangeCount > 0 ||
       this.#ledger.changes(matches).some(({ revision }) =>
         next < revision && revision < compactRevision
       );
@@ -172,7 +172,7 @@ export class QuietWatch {
     const keys = this.#keys;
     const key = `${keys.prefix}${prng.pick(["a", "b"])}`;
     const value = ++this.#count;
-    keys.doubts++;
+    keys.unknownChangeCount++;
     if (prng.chance(0.15)) {
       await this.#ledger.write(
         [{ key, value, ttlMs: 1_000 }],
@@ -182,7 +182,7 @@ export class QuietWatch {
     }
     if (prng.chance(0.5)) await this.#ledger.write([{ key }], () => client.delete(key));
     else await this.#ledger.write([{ key, value }], () => client.put(key, value));
-    keys.doubts--;
+    keys.unknownChangeCount--;
   }
 
   /**
@@ -195,7 +195,7 @@ export class QuietWatch {
 
   #newKeys(): Keys {
     const prefix = `data/quiet/${++this.#count}/`;
-    return { prefix, matches: (key) => key.startsWith(prefix), next: 0, doubts: 0 };
+    return { prefix, matches: (key) => key.startsWith(prefix), next: 0, unknownChangeCount: 0 };
   }
 
   #atAnyNode(): Program {
@@ -206,7 +206,7 @@ export class QuietWatch {
   }
 
   readonly #onError = (error: unknown): void =>
-    judgeError(this.#site, error, { who: "the quiet watch", rule: "watch" });
+    failUnlessExpected(this.#site, error, { who: "the quiet watch", rule: "watch" });
 }
 
 /** The time after the last fault within which the watch must have received all events. */

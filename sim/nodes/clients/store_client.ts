@@ -72,7 +72,7 @@ export interface StoreClient {
     | undefined;
   /** Acquires the lock that the clients of this protocol share, and holds it during `work`. */
   readonly withLock?:
-    | ((options: LockOptions, work: (hold: Hold) => Promise<void>) => Promise<void>)
+    | ((options: LockOptions, work: (hold: HeldLock) => Promise<void>) => Promise<void>)
     | undefined;
 }
 
@@ -86,7 +86,7 @@ export interface LockOptions {
 }
 
 /** A lock that a client has acquired. */
-export interface Hold {
+export interface HeldLock {
   /** Whether the client believes that it still holds the lock. Absent if it does not track that. */
   isHeld?(): boolean;
   /** Writes a key. Returns null if the store refuses, because the lock is lost. */

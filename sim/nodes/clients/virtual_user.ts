@@ -1,5 +1,5 @@
 // A simulated client program, on which `load.ts` runs the steps of the workloads. This file also
-// has `judgeError`, which decides whether an error of a simulated client is acceptable.
+// has `failUnlessExpected`, which decides whether an error of a simulated client is acceptable.
 //
 // I61: A request fails only in a way that a correct program must expect.
 //
@@ -23,7 +23,7 @@ import { PROTOCOLS, User } from "../workloads/user.ts";
 import { HttpClient } from "../world/fetch.ts";
 import { Process } from "../world/process.ts";
 import { stackOf } from "../world/world.ts";
-import { directWayOf, EMBEDDED } from "./embedded.ts";
+import { directChannelOf, EMBEDDED } from "./embedded.ts";
 import { EtcdClient } from "./etcd_client.ts";
 import { connectOptionsOf } from "./native_client.ts";
 import { withNodeChecks } from "./node_checks.ts";
@@ -51,7 +51,7 @@ export const USER_ADDRESSES: readonly string[] = ["10.1.0.1", "10.1.0.2", "10.1.
  * known strays, and this process dies if a node that it has reached turns out to be one. The
  * clients in `long_lived.ts` test contact with strays instead.
  */
-class LoyalProcess extends Process {
+class SingleStoreProcess extends Process {
   readonly #site: VirtualCluster;
 
   constructor(site: VirtualCluster, address: string) {
@@ -81,7 +81,7 @@ export class VirtualUser extends User {
     const { transport = isEmbedded ? "direct" : drawn } = options;
     const hasLibrary = protocol === "native" || protocol === "denoKv";
     const name = `${options.name} (${protocol}${hasLibrary ? `, ${transport}` : ""} at ${hosts})`;
-    const process = new LoyalProcess(site, prng.pick(USER_ADDRESSES)!);
+    const process = new SingleStoreProcess(site, prng.pick(USER_ADDRESSES)!);
     process.mayDial = (to) => {
       if (!discover && !hosts.includes(to)) world.fail("failover", `${name} discovers ${to}`);
       return ![...site.machines].some(({ address, isStray }) => isStray && address === to);
@@ -90,7 +90,7 @@ export class VirtualUser extends User {
     super({
       connect: {
         ...connectOptionsOf(program, transport === "direct" ? drawn : transport),
-        ...transport === "direct" ? { direct: directWayOf(site, program) } : {},
+        ...transport === "direct" ? { direct: directChannelOf(site, program) } : {},
         discover,
       },
       fetch: new HttpClient(network, process, "pooled").fetch,
@@ -115,7 +115,7 @@ export class VirtualUser extends User {
  * Fails the run for a client's error, unless the error is expected or a fault that has begun
  * explains it. A failed assertion is reported as a violation of `rule`.
  */
-export function judgeError(
+export function failUnlessExpected(
   { world, begun }: VirtualCluster,
   error: unknown,
   { who, rule }: { readonly who: string; readonly rule: Rule },
@@ -127,7 +127,7 @@ export function judgeError(
   }
   const { code, outcome, message } = error;
   world.note(`${who}: ${code}, ${outcome}`);
-  if (isExpected(error) || CAUSES[code]?.some((name) => begun.has(name))) return;
+  if (isExpected(error) || FAULTS_BY_ERROR_CODE[code]?.some((name) => begun.has(name))) return;
   const isRefusal = code === "unauthenticated" || code === "permission_denied";
   world.fail(isRefusal ? "access" : "exception", `${who}: ${code}: ${message}`);
 }
@@ -135,7 +135,7 @@ export function judgeError(
 /**
  * The error codes that are acceptable only after one of the listed faults or procedures has begun.
  */
-const CAUSES: Readonly<Record<string, readonly string[]>> = {
+const FAULTS_BY_ERROR_CODE: Readonly<Record<string, readonly string[]>> = {
   // etcd's API reports a full disk with the same error as an exceeded quota.
   quota_exceeded: ["quota", "full-disk"],
   storage_full: ["full-disk"],

@@ -20,7 +20,7 @@ import { connectOptionsOf } from "../clients/native_client.ts";
 import { Failure } from "../clients/store_client.ts";
 import { type Operator, orFailure } from "../operator/operator.ts";
 import { Process } from "../world/process.ts";
-import { REQUEST_MS, WRITTEN } from "./requests.ts";
+import { REQUEST_MS, WRITTEN_PREFIX } from "./requests.ts";
 
 /**
  * The simulated CPU time between two readings of a node's clock during the flood. A request then
@@ -34,7 +34,7 @@ const CONNECTIONS_PER_NODE = 10;
 const FLOOD_ADDRESS = "10.3.0.2";
 const HOLDERS = 6;
 const TTL_SECONDS = 8;
-const KEY = `${WRITTEN}flood`;
+const KEY = `${WRITTEN_PREFIX}flood`;
 
 /** The number of the flood's writes with each outcome. */
 export interface FloodOutcomes {

@@ -34,7 +34,7 @@ const INTERFACES = ["HTTP", "WebSocket", "Deno KV"] as const;
  * The timeout of the writes that must succeed although the cluster is slow. It exceeds a node's
  * default timeout by a second, which allows for opening a connection.
  */
-const PATIENT_MS = REQUEST_MS + 1_000;
+const LONG_TIMEOUT_MS = REQUEST_MS + 1_000;
 
 /** The mean time between two writes of all programs. */
 const PAUSE_MS = 500;
@@ -88,7 +88,7 @@ export class Programs {
       const audited = await countersOf(kind, this.#operator.programFor(urlsOf(core), 60_000));
       for (const isPatient of [true, false]) {
         const program = isPatient
-          ? this.#operator.programFor(urlsOf(core), PATIENT_MS)
+          ? this.#operator.programFor(urlsOf(core), LONG_TIMEOUT_MS)
           : this.#operator.programFor(urlsOf(members), Math.round(prng.logUniform(300, 10_000)));
         const process = new Process(world, isPatient ? program.process.address : HASTY_ADDRESS);
         const counters = await countersOf(kind, { ...program, process });
@@ -122,7 +122,7 @@ export class Programs {
   }
 
   /** Checks the reported outcome of each write against the value of its counter. */
-  async judge({ site: { world } }: Job): Promise<void> {
+  async checkOutcomes({ site: { world } }: Job): Promise<void> {
     await Promise.all(this.#writes.map(async ({ writer: { what, audited }, key, outcome }) => {
       const times = await audited.read(key);
       const told = `${what} of ${key} was ${outcome}, and took effect ${times} times`;
@@ -140,7 +140,7 @@ export class Programs {
       await writer.counters.add(key);
       this.#writes.push({ writer, key, outcome: "applied" });
       outcomes.succeeded++;
-      if (writer.isPatient && world.nowMs - sentMs > PATIENT_MS / 3) {
+      if (writer.isPatient && world.nowMs - sentMs > LONG_TIMEOUT_MS / 3) {
         world.hit("a client's write succeeds after its share of the time");
       }
     } catch (error) {

@@ -8,7 +8,7 @@ import { type Operator, orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 
 /** The prefix of the keys that these clients write. */
-export const WRITTEN = "liveness/";
+export const WRITTEN_PREFIX = "liveness/";
 
 /** The timeout that a node gives a request by default. */
 export const REQUEST_MS = 5_000;
@@ -62,7 +62,7 @@ function requestsTo(
   const { name, url } = machine;
   const http = operator.curl(machine, REQUEST_MS);
   const grpc = new EtcdClient(operator.programFor([url], REQUEST_MS));
-  const key = WRITTEN + name;
+  const key = WRITTEN_PREFIX + name;
   return [
     { what: `A put over HTTP at ${name}`, send: () => http.put(key, TEXT) },
     { what: `A get over HTTP at ${name}`, send: () => http.get(key) },

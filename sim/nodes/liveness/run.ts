@@ -92,21 +92,21 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const programs = new Programs(storm.operator);
   let succeeded = 0;
   await world.run(async () => {
-    await storm.finish("founding", found);
+    await storm.finish("founding", bootstrap);
     if (plan.faults.includes("lost-disk")) await storm.finish("healing", heal);
     await storm.finish("preparation", (job) => load.prepare(job));
-    succeeded = await liveSlowly(storm.operator, { load, programs });
+    succeeded = await runUnderSlowness(storm.operator, { load, programs });
     await storm.calmDown(load);
     load.end();
     if (plan.faults.includes("overload")) await checkFlood(storm.operator);
     await checkAgreement(site);
-    await storm.finish("judgement", (job) => load.judge(job));
-    await storm.finish("audit", (job) => programs.judge(job));
+    await storm.finish("judgement", (job) => load.checkFinalState(job));
+    await storm.finish("audit", (job) => programs.checkOutcomes(job));
   });
   return reportOf(world, { seed, plan, answered: succeeded + load.answered });
 }
 
-async function found(job: Job): Promise<void> {
+async function bootstrap(job: Job): Promise<void> {
   const { members, network, plan } = job.site;
   for (const machine of members) {
     if (plan.faults.includes("slow-dns")) network.lookupsMs.set(machine.address, LOOKUP_MS);
@@ -137,7 +137,7 @@ async function untilLinked(job: Job): Promise<void> {
 }
 
 /** Slows the cluster down, and checks I87 to I89. Returns the number of successful requests. */
-async function liveSlowly(
+async function runUnderSlowness(
   operator: Operator,
   { load, programs }: { readonly load: VirtualLoad; readonly programs: Programs },
 ): Promise<number> {
@@ -201,7 +201,9 @@ async function checkRequests(
       world.hit("a leader keeps its term through syncs of over a second");
     }
     if (
-      first.leader.run?.troubles.some((event) => "reason" in event && event.reason === "slow_disk")
+      first.leader.run?.problemEvents.some((event) =>
+        "reason" in event && event.reason === "slow_disk"
+      )
     ) {
       world.hit("a leader gives way to faster disks");
     }

@@ -28,13 +28,13 @@ export const FEATURES: readonly Feature[] = [
   },
 ];
 
-const FATES = ["hung-disk", "bad-disk", "bad-link", "dead-node"] as const;
+const MINORITY_FAULTS = ["hung-disk", "bad-disk", "bad-link", "dead-node"] as const;
 
 /**
  * The fault of a machine outside the core, the majority whose slowness stays within the promised
  * limits.
  */
-export type Fate = typeof FATES[number];
+export type MinorityFault = typeof MINORITY_FAULTS[number];
 
 /**
  * The highest mean duration of a sync on the machines that must keep serving (the core). A single
@@ -60,7 +60,7 @@ const DELAY_MS_MAX = 70;
  */
 export class Slowness {
   readonly core: readonly Machine[];
-  readonly #fates = new Map<Machine, Fate>();
+  readonly #minorityFaults = new Map<Machine, MinorityFault>();
   readonly #site: VirtualCluster;
 
   /**
@@ -70,7 +70,7 @@ export class Slowness {
   constructor(site: VirtualCluster) {
     this.#site = site;
     const prng = site.world.prngFor("core");
-    const fates = FATES.filter((fate) => site.plan.faults.includes(fate));
+    const fates = MINORITY_FAULTS.filter((fate) => site.plan.faults.includes(fate));
     const machines = prng.shuffled(site.members);
     if (prng.chance(0.4)) {
       machines.sort((a, b) => Number(a === site.leader) - Number(b === site.leader));
@@ -79,13 +79,15 @@ export class Slowness {
       ? machines
       : machines.slice(0, Math.floor(machines.length / 2) + 1);
     for (const machine of machines.slice(this.core.length)) {
-      this.#fates.set(machine, prng.pick(fates)!);
+      this.#minorityFaults.set(machine, prng.pick(fates)!);
     }
   }
 
   /** Returns the machines with this fault. */
-  machinesWith(fate: Fate): readonly Machine[] {
-    return [...this.#fates.keys()].filter((machine) => this.#fates.get(machine) === fate);
+  machinesWith(fate: MinorityFault): readonly Machine[] {
+    return [...this.#minorityFaults.keys()].filter((machine) =>
+      this.#minorityFaults.get(machine) === fate
+    );
   }
 
   /** Slows the machines down. */
@@ -98,7 +100,7 @@ export class Slowness {
     const equalMs = faults.includes("equal-disks") ? upTo(syncMsMax) : null;
     for (const machine of this.#site.members) {
       const { name, drive, address } = machine;
-      const fate = this.#fates.get(machine);
+      const fate = this.#minorityFaults.get(machine);
       drive.syncMs = equalMs ?? upTo(syncMsMax);
       network.delaysMs.set(address, faults.includes("slow-links") ? upTo(DELAY_MS_MAX) : 0);
       if (fate === "bad-disk") drive.syncMs = prng.logUniform(SYNC_MS_MAX, 13_000);

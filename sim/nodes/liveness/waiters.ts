@@ -15,7 +15,7 @@ import { connectOptionsOf } from "../clients/native_client.ts";
 import type { Operator } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import { Process } from "../world/process.ts";
-import { WRITTEN } from "./requests.ts";
+import { WRITTEN_PREFIX } from "./requests.ts";
 
 /**
  * The options of the lock for which the programs queue. Its `ttl` is long enough for a renewal to
@@ -59,7 +59,7 @@ export class Waiters {
     const { world } = this.#operator.site;
     for (const waiter of this.#waiters) {
       world.spawn(async () => {
-        for await (const { revision } of waiter.kv.watch({ prefix: WRITTEN })) {
+        for await (const { revision } of waiter.kv.watch({ prefix: WRITTEN_PREFIX })) {
           waiter.revision = revision;
         }
       });
@@ -77,7 +77,7 @@ export class Waiters {
   /** Checks that all watches deliver a new write, and that the lock passes through all programs. */
   async check(): Promise<void> {
     const waiters = this.#waiters;
-    const { revision } = await waiters[0]!.kv.put(`${WRITTEN}last`, 1);
+    const { revision } = await waiters[0]!.kv.put(`${WRITTEN_PREFIX}last`, 1);
     await this.#expect(`revision ${revision}`, (each) => each.revision >= revision, STEP_MS_MAX);
     this.#release.resolve();
     await this.#expect("the lock", (each) => each.hasHeldLock, waiters.length * STEP_MS_MAX);

@@ -16,7 +16,7 @@
 //   reveals one.
 // - I73 is not checked if the real store does not serve.
 
-import { ROTATION_MS } from "../checks/backups.ts";
+import { BACKUP_ROTATION_MS } from "../checks/backups.ts";
 import { checkLastCopies } from "../checks/last_copy.ts";
 import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
 import { checkTwoStoresNamed } from "../checks/strays.ts";
@@ -35,13 +35,13 @@ export const BREACHES: readonly Procedure[] = [
     name: "old-disk",
     what: "at the end, a disk is set back, while other members lag or are away",
     share: 0.2,
-    run: setBackOne,
+    run: rollBackOneDisk,
   },
   {
     name: "old-disks",
     what: "at the end, all data disks are set back, and newer backups survive",
     share: 0.15,
-    run: setBackAll,
+    run: rollBackAllDisks,
   },
   {
     name: "hidden-clone",
@@ -52,21 +52,21 @@ export const BREACHES: readonly Procedure[] = [
 ];
 
 /** The errors with which a node exits when it detects that Raft's assumptions were broken. */
-const REPORTS = [
+const BREACH_ERRORS = [
   "LogSetBackError",
   "StateDivergedError",
   "RunsTwiceError",
   "InvariantViolation: one leader per term",
 ];
 
-function breach({ site }: Job): void {
+function markAssumptionsBroken({ site }: Job): void {
   site.store.isBreached = true;
   for (const machine of site.machines) {
-    machine.expectedErrors = [...machine.expectedErrors, ...REPORTS];
+    machine.expectedErrors = [...machine.expectedErrors, ...BREACH_ERRORS];
   }
 }
 
-async function setBackOne(job: Job): Promise<void> {
+async function rollBackOneDisk(job: Job): Promise<void> {
   const { site, operator, prng } = job;
   const [victim, ...others] = prng.shuffled(site.members) as [Machine, ...Machine[]];
   const lagging = others.splice(0, Math.floor(others.length / 2)).filter(() => prng.chance(0.9));
@@ -75,7 +75,7 @@ async function setBackOne(job: Job): Promise<void> {
   const keys = await writeAt(job, victim);
   await shutDown(job, victim);
   for (const witness of others) if (prng.chance(0.85)) await shutDown(job, witness);
-  breach(job);
+  markAssumptionsBroken(job);
   victim.mount(volume);
   for (const machine of [victim, ...lagging]) machine.start();
   await job.pause(1_000, 4_000);
@@ -92,7 +92,7 @@ async function setBackOne(job: Job): Promise<void> {
   await checkLastCopies(job, keys);
 }
 
-async function setBackAll(job: Job): Promise<void> {
+async function rollBackAllDisks(job: Job): Promise<void> {
   const { site, operator, prng } = job;
   if (!site.plan.hasBackups) return;
   const members = [...site.members];
@@ -103,7 +103,7 @@ async function setBackAll(job: Job): Promise<void> {
   await writeAt(job, prng.pick(members)!);
   await job.pause(3_000, 7_000);
   for (const machine of members) await shutDown(job, machine);
-  breach(job);
+  markAssumptionsBroken(job);
   const lostRevision = site.store.revision;
   await site.hold(async () => {
     const lost = members.flatMap(({ backups }) => backups.keepAfter(site.storeName, revision));
@@ -114,7 +114,7 @@ async function setBackAll(job: Job): Promise<void> {
       last = (await job.retry("a write", () =>
         operator.command((kv) => kv.put("again", 1)))).revision;
     }
-    await site.world.sleep(ROTATION_MS);
+    await site.world.sleep(BACKUP_ROTATION_MS);
     const findings = await runHealth(operator, members);
     if (findings.some(({ kind, level }) => kind === "backup" && level === "critical")) {
       site.world.hit("backups outlive a disk that was set back");
@@ -135,7 +135,7 @@ async function hideClone(job: Job): Promise<void> {
     await remove(job, removed.nodeId!);
     removed.expectedErrors = ["NotAMemberError"];
   }
-  breach(job);
+  markAssumptionsBroken(job);
   const hidden = cutBetween([clone], [original, ...others]);
   site.network.cuts.add(hidden);
   const apart = cutBetween(allies.filter(() => prng.chance(0.8)), [original, ...others]);

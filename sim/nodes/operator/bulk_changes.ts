@@ -60,7 +60,7 @@ async function rollBack(job: Job): Promise<void> {
   });
   if (outcome instanceof Failure) return;
   const { entries, hasSecondHolder } = outcome;
-  if (hasSecondHolder || entries.find(({ key }) => key === lock)?.value !== HELD) {
+  if (hasSecondHolder || entries.find(({ key }) => key === lock)?.value !== LOCK_VALUE) {
     world.fail("heldLock", `A rollback has taken ${lock} from its holder`);
   }
   const isOther = (key: string) => key !== lock;
@@ -75,12 +75,12 @@ async function rollBack(job: Job): Promise<void> {
   if (isLate) world.hit("a rollback meets a lock that was taken after its plan");
 }
 
-const HELD = 3;
+const LOCK_VALUE = 3;
 
 /** Takes a lock as many of etcd's clients do: one key with a lease, which outlasts the run. */
 async function tryLock(kv: Client, key: string): Promise<boolean> {
   const { succeeded } = await kv.txn().if(when(key).modRevision("=", 0))
-    .then(put(key, HELD, { ttl: 86_400 })).commit();
+    .then(put(key, LOCK_VALUE, { ttl: 86_400 })).commit();
   return succeeded;
 }
 

@@ -13,10 +13,10 @@
 //   requires the repair only if snapshots alone are corrupt and the node knows its peers.
 
 import { StoredFiles } from "@raftkv/sim";
-import { DATA, type Machine } from "../site/machine.ts";
+import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import type { Prng } from "../world/prng.ts";
 import type { Job, Procedure } from "./operator.ts";
-import { giveUp, shutDown, startEmpty, untilVoter } from "./repair.ts";
+import { allowLossOfVote, shutDown, startEmpty, untilVoter } from "./repair.ts";
 
 /**
  * The procedure that corrupts the files of a stopped member while other faults go on, and then
@@ -31,7 +31,7 @@ export const DAMAGED_DISK: Procedure = {
     if (!machine?.past.ledger) return;
     machine.cutPower();
     machine.isDamaged = true;
-    const harm = job.prng.pick(HARMS)!;
+    const harm = job.prng.pick(CORRUPTIONS)!;
     const names = harm(machine, job.prng);
     machine.past.ledger.wasDamaged ||= names.length > 0;
     job.note(`${machine.name}: ${harm.name} in ${names}`);
@@ -39,7 +39,7 @@ export const DAMAGED_DISK: Procedure = {
     if (!isRepairable) machine.expectedErrors = ["CorruptLogError", "LostLogError"];
     if (names.includes("incarnation")) {
       // Its peers identify it by that file, so they must now take it for another directory.
-      giveUp(job, machine);
+      allowLossOfVote(job, machine);
       machine.isStray = true;
     }
     await startAndRepair(job, machine);
@@ -50,7 +50,7 @@ export const DAMAGED_DISK: Procedure = {
  * The procedure that corrupts the leader's snapshot just before a member needs it. It requires an
  * idle store, because further writes would soon replace the snapshot.
  */
-export const ROTTEN_SNAPSHOT: Procedure = {
+export const CORRUPT_LEADER_SNAPSHOT: Procedure = {
   name: "rotten-snapshot",
   what: "at the end, the snapshot of the running leader is damaged, and a member needs it",
   share: 0.08,
@@ -80,7 +80,7 @@ export const ROTTEN_SNAPSHOT: Procedure = {
  * The ways to corrupt a data directory. Each function returns the names of the files that it has
  * changed or removed.
  */
-const HARMS = [
+const CORRUPTIONS = [
   flipBits,
   flipBits,
   blankSector,
@@ -122,7 +122,7 @@ async function startAndRepair(job: Job, machine: Machine): Promise<void> {
  * corruption looks like a torn write (storage/FORMAT.md).
  */
 function flipBits({ drive, past }: Machine, prng: Prng): string[] {
-  const files = new StoredFiles(drive.files, DATA);
+  const files = new StoredFiles(drive.files, DATA_DIRECTORY);
   const flip = () => files.flipBit(prng.random, past.ledger!.provenBytes);
   return Array.from({ length: prng.pick([1, 1, 4])! }, flip).flatMap((place) => place?.name ?? []);
 }
@@ -138,24 +138,24 @@ function blankSector(machine: Machine, prng: Prng): string[] {
 
 function damageSnapshots(machine: Machine, prng: Prng): string[] {
   const names = namesOn(machine, ".bin");
-  for (const name of names) rewrite(machine, name, (bytes) => damaged(bytes, prng));
+  for (const name of names) rewrite(machine, name, (bytes) => truncatedOrFlipped(bytes, prng));
   return names;
 }
 
 function damageRecord(machine: Machine, prng: Prng): string[] {
   const name = prng.pick(namesOn(machine, "").filter((each) => !/\.(log|bin)$/.test(each)))!;
-  rewrite(machine, name, (bytes) => damaged(bytes, prng));
+  rewrite(machine, name, (bytes) => truncatedOrFlipped(bytes, prng));
   return [name];
 }
 
 function loseFile(machine: Machine, prng: Prng): string[] {
   const name = prng.pick(namesOn(machine, ""))!;
-  machine.drive.files.removeFile(DATA, name);
+  machine.drive.files.removeFile(DATA_DIRECTORY, name);
   return [name];
 }
 
 /** Cuts the bytes short, or flips one bit. */
-function damaged(bytes: Uint8Array, prng: Prng): Uint8Array {
+function truncatedOrFlipped(bytes: Uint8Array, prng: Prng): Uint8Array {
   return prng.chance(0.3) ? bytes.subarray(0, prng.between(0, bytes.length)) : flipped(bytes, prng);
 }
 
@@ -166,7 +166,7 @@ function flipped(bytes: Uint8Array, prng: Prng): Uint8Array {
 }
 
 function namesOn({ drive }: Machine, suffix: string): string[] {
-  return drive.files.fileNames(DATA).filter((name) =>
+  return drive.files.fileNames(DATA_DIRECTORY).filter((name) =>
     name.endsWith(suffix) && !name.startsWith("audit")
   );
 }
@@ -176,5 +176,5 @@ function rewrite(
   name: string,
   change: (bytes: Uint8Array) => Uint8Array,
 ): void {
-  files.writeFile(DATA, { name, bytes: change(files.readFile(DATA, name)) });
+  files.writeFile(DATA_DIRECTORY, { name, bytes: change(files.readFile(DATA_DIRECTORY, name)) });
 }

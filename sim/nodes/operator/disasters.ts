@@ -19,12 +19,12 @@
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { basename } from "node:path/posix";
-import { BACKUPS, ROTATION_MS } from "../checks/backups.ts";
+import { BACKUP_ROTATION_MS, BACKUPS } from "../checks/backups.ts";
 import { noResponse } from "../clients/store_client.ts";
 import type { Feature } from "../plan.ts";
 import { advisedBackupIn, runHealth } from "./health.ts";
 import { inspectBackup, saveBackup } from "./maintenance.ts";
-import { bringBack } from "./mistakes.ts";
+import { remountVolume } from "./mistakes.ts";
 import type { Job } from "./operator.ts";
 import { recover } from "./recover.ts";
 import { loseData, shutDown } from "./repair.ts";
@@ -60,13 +60,13 @@ export const DISASTERS: readonly Disaster[] = [
     name: "total-loss",
     what: "all members lose their data, and start empty beside their scheduled backups",
     share: 0.2,
-    run: startAnew,
+    run: restartAllEmpty,
   },
   {
     name: "forgotten-volumes",
     what: "all members start without their volumes, which return later",
     share: 0.25,
-    run: forgetVolumes,
+    run: startWithoutVolumes,
   },
 ];
 
@@ -78,11 +78,11 @@ function mayMisdateStores({ site }: Job): boolean {
   return site.wrongClocks.size > 0;
 }
 
-async function startAnew(job: Job): Promise<number> {
+async function restartAllEmpty(job: Job): Promise<number> {
   const { site, operator } = job;
   const lost = site.store;
   for (const machine of site.members) machine.wipe(0);
-  site.store = site.found();
+  site.store = site.bootstrap();
   for (const machine of site.members) machine.start();
   const hasBackup = () =>
     [...site.members].some(({ backups }) => backups.goodOf(lost.name, { above: 1 }).length > 0);
@@ -127,7 +127,7 @@ async function restore(job: Job): Promise<number> {
  * Starts all members on empty directories, as if their volumes were not mounted, and then brings
  * the volumes back one by one. A restore from a backup may follow.
  */
-async function forgetVolumes(job: Job): Promise<number> {
+async function startWithoutVolumes(job: Job): Promise<number> {
   const { site, operator, prng } = job;
   const members = prng.shuffled(site.members);
   const { recordsHistory } = site;
@@ -150,12 +150,12 @@ async function forgetVolumes(job: Job): Promise<number> {
     await job.pause(10, 4_000);
   }
   await Promise.all(
-    late.map((machine) => bringBack(job, { machine, volume: volumes.get(machine)! })),
+    late.map((machine) => remountVolume(job, { machine, volume: volumes.get(machine)! })),
   );
   for (const machine of members) await job.ready(machine);
   site.world.hit("all volumes return after an accidental store");
   if (!site.plan.hasBackups) return Infinity;
-  await job.pause(ROTATION_MS / 2, 1.5 * ROTATION_MS);
+  await job.pause(BACKUP_ROTATION_MS / 2, 1.5 * BACKUP_ROTATION_MS);
   const advised = advisedBackupIn(await runHealth(operator, members));
   if (advised !== undefined && recordsHistory && !mayMisdateStores(job)) {
     site.world.fail(

@@ -16,7 +16,7 @@
 //   up to an hour.
 
 import { keyFromText, type KvReader, STATE_VERSIONS } from "@raftkv/core/kv";
-import { ROTATION_MS } from "../checks/backups.ts";
+import { BACKUP_ROTATION_MS } from "../checks/backups.ts";
 import type { Machine } from "../site/machine.ts";
 import { runHealth } from "./health.ts";
 import type { Job, Procedure } from "./operator.ts";
@@ -26,7 +26,7 @@ import { shutDown, startEmpty, untilVoter } from "./repair.ts";
  * The time within which the members of a small store must detect that their contents differ. It
  * allows for one pause between two comparisons, and an election.
  */
-const FINDING_MS_MAX = 9_000;
+const DETECTION_MS_MAX = 9_000;
 
 const KEY = "balance";
 
@@ -35,7 +35,7 @@ export const FLIPPED_BIT: Procedure = {
   name: "flipped-bit",
   what: "at the end, a bit of a stored value flips in the memory of a member",
   share: 0.12,
-  pausesMs: 2 * ROTATION_MS + FINDING_MS_MAX + FINDING_MS_MAX / 3,
+  pausesMs: 2 * BACKUP_ROTATION_MS + DETECTION_MS_MAX + DETECTION_MS_MAX / 3,
   async run(job) {
     const { site, operator, prng } = job;
     await job.retry("a write", () => operator.command((kv) => kv.put(KEY, 100)));
@@ -46,10 +46,10 @@ export const FLIPPED_BIT: Procedure = {
     // The pause after a comparison grows with the time that it took. One at full speed restores the
     // shortest pause.
     if (site.begun.has("slow-cpu")) {
-      await victim.run!.node!.api.admin.compareContents({ timeoutMs: FINDING_MS_MAX });
+      await victim.run!.node!.api.admin.compareContents({ timeoutMs: DETECTION_MS_MAX });
     }
     const others = prng.shuffled(site.members).filter((member) => member !== victim);
-    if (site.plan.hasBackups) await site.world.sleep(ROTATION_MS);
+    if (site.plan.hasBackups) await site.world.sleep(BACKUP_ROTATION_MS);
     const backups = others.map(({ backups }) => backups.goodOf(site.storeName));
     // Without these members, the victim belongs to a bare majority, which cannot outvote it.
     const absent = prng.chance(0.4) ? others.slice(Math.floor(site.members.size / 2)) : [];
@@ -59,7 +59,7 @@ export const FLIPPED_BIT: Procedure = {
     victim.expectedErrors = ["StateDivergedError", "NotAMemberError"];
     await flipBit(victim);
     if (absent.length > 0) {
-      await site.world.sleep(FINDING_MS_MAX);
+      await site.world.sleep(DETECTION_MS_MAX);
       if (victim.hasFailed) fail(job, `${victim.name} stops without a majority against it`);
       await checkFinding(job, true);
       for (const member of absent) member.start();
@@ -72,21 +72,21 @@ export const FLIPPED_BIT: Procedure = {
 
     await startEmpty(job, victim);
     await untilVoter(job, victim);
-    await site.world.sleep(FINDING_MS_MAX / 3);
+    await site.world.sleep(DETECTION_MS_MAX / 3);
     await checkFinding(job, false);
     site.world.hit("an outvoted member is replaced");
   },
 };
 
 async function flipBit({ run }: Machine): Promise<void> {
-  const read = { consistency: "stale", timeoutMs: FINDING_MS_MAX } as const;
+  const read = { consistency: "stale", timeoutMs: DETECTION_MS_MAX } as const;
   const store = await run!.node!.service.readable(read) as KvReader;
   const range = { start: keyFromText(KEY)!, end: null, limit: 1, bytesMax: Infinity };
   store.range({ ...range, asViews: true }).records[0]!.value[0]! ^= 8;
 }
 
 async function checkExit(job: Job, machine: Machine, otherwise: string): Promise<void> {
-  if (await job.site.world.until(() => machine.hasFailed, FINDING_MS_MAX)) return;
+  if (await job.site.world.until(() => machine.hasFailed, DETECTION_MS_MAX)) return;
   fail(job, `${machine.name} ${otherwise}`);
 }
 
@@ -107,7 +107,7 @@ async function checkBackupsStay(
   machines: readonly Machine[],
   earlier: readonly (readonly string[])[],
 ): Promise<void> {
-  await job.site.world.sleep(ROTATION_MS);
+  await job.site.world.sleep(BACKUP_ROTATION_MS);
   for (const [at, { name, backups }] of machines.entries()) {
     // The node's first backup of its store may stay for another reason.
     if (earlier[at]!.slice(-2).some((backup) => backups.good.includes(backup))) continue;

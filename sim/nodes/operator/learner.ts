@@ -4,7 +4,7 @@
 import type { MemberJson } from "@raftkv/core/api";
 import type { Machine } from "../site/machine.ts";
 import type { Job, Procedure } from "./operator.ts";
-import { giveUp, joinFlags, loseData, remove } from "./repair.ts";
+import { allowLossOfVote, joinFlags, loseData, remove } from "./repair.ts";
 
 /** The procedure that replaces a learner. */
 export const LOST_LEARNER: Procedure = {
@@ -29,7 +29,7 @@ export const LOST_LEARNER: Procedure = {
     if (successor.role !== "learner" || members.some(({ id }) => id === former.id)) {
       site.world.fail("place", `The successor of the learner ${former.id} lacks its role`);
     }
-    giveUp(job, machine);
+    allowLossOfVote(job, machine);
     site.retire(machine);
     await remove(job, successor.id);
     site.world.hit("a learner is replaced");

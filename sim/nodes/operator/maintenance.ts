@@ -71,15 +71,15 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
     share: 0.15,
     async run(job) {
       const { operator, site, prng } = job;
-      if (operator.hasBallast) return;
-      operator.hasBallast = true;
+      if (operator.hasFilledStore) return;
+      operator.hasFilledStore = true;
       if (prng.chance(0.5)) await addSmallHost(job);
       await fill(job, Infinity);
       await job.pause(100, 3_000);
-      await deleteBallast(job);
+      await deleteFillerKeys(job);
       await job.retry(
         "a large write after the deletion",
-        () => operator.command((kv) => kv.put("large", BALLAST_VALUE)),
+        () => operator.command((kv) => kv.put("large", FILLER_VALUE)),
       );
       site.world.hit("a full store takes writes again");
     },
@@ -122,20 +122,20 @@ export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
 /** The time after which the operator interrupts a download that stands still. */
 const BACKUP_MS_MAX = 5_000;
 
-const BALLAST = "ballast/";
-const BALLAST_VALUE = "x".repeat(100_000);
+const FILLER_PREFIX = "ballast/";
+const FILLER_VALUE = "x".repeat(100_000);
 const SMALL_QUOTA_BYTES = 1_048_576;
 
 /** Deletes the filler keys with which the `quota` procedure has filled the store, to free space. */
-export async function deleteBallast(job: Job): Promise<void> {
-  const remove = () => job.operator.command((kv) => kv.deletePrefix(BALLAST));
+export async function deleteFillerKeys(job: Job): Promise<void> {
+  const remove = () => job.operator.command((kv) => kv.deletePrefix(FILLER_PREFIX));
   await job.retry("the deletion of the ballast", remove);
 }
 
 /** Writes large filler values until the store refuses one, or holds more than `sizeBytes` of them. */
 async function fill(job: Job, sizeBytes: number): Promise<void> {
-  for (let count = 0; count * BALLAST_VALUE.length <= sizeBytes; count++) {
-    if (!await maybePut(job, { key: BALLAST + count, value: BALLAST_VALUE })) return;
+  for (let count = 0; count * FILLER_VALUE.length <= sizeBytes; count++) {
+    if (!await maybePut(job, { key: FILLER_PREFIX + count, value: FILLER_VALUE })) return;
   }
 }
 

@@ -19,12 +19,12 @@
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { checkMajority } from "../checks/majority.ts";
-import { DATA, type Flags, type Machine } from "../site/machine.ts";
+import { DATA_DIRECTORY, type Flags, type Machine } from "../site/machine.ts";
 import type { Cut } from "../world/network.ts";
 import type { Job, Procedure } from "./operator.ts";
 import {
+  allowLossOfVote,
   correctUrls,
-  giveUp,
   joinFlags,
   loseData,
   remove,
@@ -44,7 +44,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     async run(job) {
       const machine = job.take("lose");
       if (machine === undefined) return;
-      const former = job.prng.chance(0.2) ? keepDisk(job, machine) : null;
+      const former = job.prng.chance(0.2) ? copyDiskToSpareMachine(job, machine) : null;
       await startEmpty(job, machine);
       if (job.site.plan.heals && job.prng.chance(0.2)) {
         await job.pause(10, 2_000);
@@ -100,7 +100,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
         ? job.take("remove")
         : undefined;
       if (machine === undefined) return;
-      dismiss(job, machine);
+      expectRemoval(job, machine);
       await remove(job, machine.nodeId!);
       site.members.delete(machine);
       site.world.hit("a member is removed");
@@ -177,7 +177,7 @@ export async function grow(job: Job): Promise<void> {
 
 /** Replaces a member by a new machine. */
 export async function replace(job: Job, old: Machine): Promise<void> {
-  dismiss(job, old);
+  expectRemoval(job, old);
   if (job.prng.chance(0.25)) {
     old.isEnabled = false;
     old.cutPower();
@@ -200,10 +200,10 @@ async function deleteUnderNode(job: Job, machine: Machine): Promise<void> {
   const { site: { world } } = job;
   const run = machine.run!;
   const endMs = run.healthyMs + NOTICE_MS_MAX;
-  giveUp(job, machine);
+  allowLossOfVote(job, machine);
   machine.isEnabled = false;
   machine.expectedErrors = ["LostLogError"];
-  machine.drive.empty(DATA);
+  machine.drive.empty(DATA_DIRECTORY);
   await job.until("the exit of the node", () => machine.run !== run || run.healthyMs > endMs);
   if (machine.run === run) world.fail("deletedData", `${machine.name} runs on without its data`);
   if (machine.hasFailed) world.hit("a node notices that its data was deleted");
@@ -217,7 +217,7 @@ const NOTICE_MS_MAX = 5_000;
  * Kills a member, and copies its data directory to a new machine that stays off for now. Returns
  * the new machine.
  */
-function keepDisk({ site }: Job, machine: Machine): Machine {
+function copyDiskToSpareMachine({ site }: Job, machine: Machine): Machine {
   const former = site.addMachine();
   machine.kill();
   former.mount(machine.copyVolume());
@@ -238,8 +238,8 @@ async function join(job: Job, flags: Flags): Promise<Machine> {
   return machine;
 }
 
-function dismiss(job: Job, machine: Machine): void {
-  giveUp(job, machine);
+function expectRemoval(job: Job, machine: Machine): void {
+  allowLossOfVote(job, machine);
   machine.expectedErrors = ["NotAMemberError"];
 }
 
@@ -249,10 +249,10 @@ async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
   await site.untilReleased();
   if (machine.isEnabled || job.prng.chance(0.5)) {
     machine.start();
-    while (!await site.world.until(() => machine.hasFailed, EXIT_PATIENCE_MS)) {
+    while (!await site.world.until(() => machine.hasFailed, EXIT_WAIT_MS)) {
       job.waitsFor = `the exit of ${machine.name}`;
       await correctUrls(job, machine);
-      if (lacksProof(job, machine)) return site.retire(machine);
+      if (cannotVerifyRemoval(job, machine)) return site.retire(machine);
     }
     site.world.hit("a removed node exits");
     await site.untilReleased();
@@ -264,14 +264,14 @@ async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
  * Whether a removed node cannot verify that the current members are its cluster, and so need not
  * exit. That is so if it has no store id, and knows the data directory of none of them.
  */
-function lacksProof({ site }: Job, { run, configuration }: Machine): boolean {
+function cannotVerifyRemoval({ site }: Job, { run, configuration }: Machine): boolean {
   if (!run?.node || run.node.service.clusterVersion >= STATE_VERSIONS.storeId) return false;
   const known = configuration!.members.flatMap(({ incarnation }) => incarnation ?? []);
   const { members } = site.store.configurations.committed;
   return !members.some(({ incarnation = "" }) => known.includes(incarnation));
 }
 
-const EXIT_PATIENCE_MS = 3_000;
+const EXIT_WAIT_MS = 3_000;
 
 /** Runs an empty clone for a while. Procedures and faults may restart its original meanwhile. */
 async function runEmptyClone(job: Job, clone: Machine): Promise<void> {

@@ -19,7 +19,7 @@
 
 import { checkMajority } from "../checks/majority.ts";
 import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
-import { checkNewClient, checkTwoStoresNamed, checkYielding } from "../checks/strays.ts";
+import { checkEmptiedFounderExits, checkNewClient, checkTwoStoresNamed } from "../checks/strays.ts";
 import type { Machine, Volume } from "../site/machine.ts";
 import type { Cut } from "../world/network.ts";
 import { saveBackup } from "./maintenance.ts";
@@ -39,8 +39,8 @@ export const MISTAKES: readonly Procedure[] = [
       await shutDown(job, machine);
       const volume = machine.copyVolume();
       startWithOldSettings(job, machine);
-      await overlook(job, machine);
-      await bringBack(job, { machine, volume });
+      await leaveRunning(job, machine);
+      await remountVolume(job, { machine, volume });
       job.site.world.hit("a forgotten volume returns");
     },
   },
@@ -63,7 +63,7 @@ export const MISTAKES: readonly Procedure[] = [
       const isRestored = await maybeRestore(machine, backup);
       machine.hasOldSettings = !isRestored && !site.plan.heals;
       machine.start();
-      await overlook(job, machine);
+      await leaveRunning(job, machine);
       // A node that has joined the restored store may have replaced it.
       const isListed = machine.configuration?.voters.includes(machine.nodeId!) ?? true;
       if (isRestored && machine.hasFailed && isListed) {
@@ -85,7 +85,7 @@ export const MISTAKES: readonly Procedure[] = [
       const founder = job.take("lose", founders);
       if (founder === undefined) return;
       if (site.plan.heals && prng.chance(0.3)) await checkHealing(job, founder);
-      else await startUnheard(job, founder);
+      else await startBehindFirewall(job, founder);
       await untilVoter(job, founder);
     },
   },
@@ -101,7 +101,7 @@ function startWithOldSettings(job: Job, machine: Machine): void {
  * Lets a wrongly started node run for a while. If it runs as a separate store, this checks that a
  * majority of the real store still serves.
  */
-async function overlook(job: Job, machine: Machine): Promise<void> {
+async function leaveRunning(job: Job, machine: Machine): Promise<void> {
   await job.pause(300, 8_000);
   if (machine.isStray && machine.run !== null) await checkMajority(job.operator, job.prng);
   await job.site.untilReleased();
@@ -112,7 +112,7 @@ async function overlook(job: Job, machine: Machine): Promise<void> {
  * meanwhile has replaced it. In that case it must exit, and the operator makes the host a voter
  * anew.
  */
-export async function bringBack(
+export async function remountVolume(
   job: Job,
   { machine, volume }: { readonly machine: Machine; readonly volume: Volume },
 ): Promise<void> {
@@ -166,7 +166,7 @@ async function checkHealing(job: Job, founder: Machine): Promise<void> {
  * Restarts the node that bootstrapped the cluster on an empty directory, behind a firewall. Its
  * peers can reach it only after it has had time to bootstrap a second store.
  */
-async function startUnheard(job: Job, founder: Machine): Promise<void> {
+async function startBehindFirewall(job: Job, founder: Machine): Promise<void> {
   const { site, operator, prng } = job;
   const others = [...site.machines].filter((each) => each !== founder).map(({ address }) =>
     address
@@ -183,7 +183,7 @@ async function startUnheard(job: Job, founder: Machine): Promise<void> {
     await checkNewClient(operator, [...operator.trusted, founder]);
     site.network.cuts.delete(firewall);
     if (prng.chance(0.5)) {
-      await checkYielding(operator, { stray: founder, majority: operator.trusted });
+      await checkEmptiedFounderExits(operator, { stray: founder, majority: operator.trusted });
     }
   });
   site.network.cuts.delete(firewall);

@@ -50,7 +50,7 @@ export class Operator {
    */
   backups: Backup[] = [];
   /** Whether the `quota` procedure has begun to fill the store with filler keys. */
-  hasBallast = false;
+  hasFilledStore = false;
   /** Returns the highest revision that was acknowledged to a client. */
   acknowledgedRevision: () => number = () => 0;
   /** The hosts that have a new data directory, and are not voters yet. Commands leave them out. */
@@ -122,7 +122,7 @@ export async function orFailure<T>(request: Promise<T>): Promise<T | Failure> {
 }
 
 /** What a procedure does to a member that it reserves: restart it, destroy its data, or remove it. */
-export type Purpose = "restart" | "lose" | "remove";
+export type ReservationPurpose = "restart" | "lose" | "remove";
 
 /** One operator procedure in progress, with the machines that it has reserved. */
 export class Job {
@@ -131,7 +131,7 @@ export class Job {
   readonly site: VirtualCluster;
   readonly prng: Prng;
   /** The machines that no other job may touch. */
-  readonly machines = new Map<Machine, Purpose>();
+  readonly machines = new Map<Machine, ReservationPurpose>();
   /**
    * What the job is waiting for, or last waited for. The report of a job that never ends shows it.
    */
@@ -153,11 +153,14 @@ export class Job {
    * Reserves a random member that no other job has reserved. Returns undefined if there is none, or
    * if the jobs together could then destroy the data of at least half of the members that stay.
    */
-  take(purpose: Purpose, among: Iterable<Machine> = this.site.members): Machine | undefined {
+  take(
+    purpose: ReservationPurpose,
+    among: Iterable<Machine> = this.site.members,
+  ): Machine | undefined {
     const { members } = this.site;
     const taken = new Map([...this.operator.jobs].flatMap((job) => [...job.machines]));
     const purposes = [purpose, ...[...members].map((member) => taken.get(member))];
-    const count = (wanted: Purpose) => purposes.filter((each) => each === wanted).length;
+    const count = (wanted: ReservationPurpose) => purposes.filter((each) => each === wanted).length;
     if (2 * count("lose") >= members.size - count("remove")) return undefined;
     const machine = this.prng.pick(
       [...among].filter((each) => members.has(each) && !taken.has(each)),

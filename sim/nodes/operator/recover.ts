@@ -24,7 +24,7 @@ import { WALL_AT_START_MS } from "@raftkv/sim/internal";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { SERVING_MS_MAX } from "../checks/serving.ts";
 import { Failure } from "../clients/store_client.ts";
-import { DATA, type Machine } from "../site/machine.ts";
+import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { PastState } from "../site/past_state.ts";
 import { Store } from "../site/store.ts";
 import type { Drive } from "../world/drive.ts";
@@ -33,7 +33,7 @@ import { type Job, orFailure } from "./operator.ts";
 import { loseData, shutDown, untilVoter, urlsInSettingsOf } from "./repair.ts";
 
 /** The only member that still has its data, and the members that have lost theirs. */
-interface Remains {
+interface LostMajority {
   readonly survivor: Machine;
   readonly lost: readonly Machine[];
 }
@@ -48,7 +48,9 @@ export async function recover(job: Job): Promise<number> {
   }
   if (prng.chance(0.5)) await saveStaleBackup(job, survivor);
   // A second store can arise only with `--heal off`. Few runs have that, so most of those try this.
-  if (prng.chance(site.plan.heals ? 0.5 : 0.9)) await startWhileAway(job, { survivor, lost });
+  if (prng.chance(site.plan.heals ? 0.5 : 0.9)) {
+    await startWhileSurvivorIsDown(job, { survivor, lost });
+  }
   await site.holdRunning(() => checkNoSecondStore(job, { survivor, lost }));
   await shutDown(job, survivor);
   const member = { id: survivor.nodeId!, url: survivor.url };
@@ -68,9 +70,9 @@ export async function recoverOn(
 ): Promise<{ readonly state: KvStateMachine; readonly revision: number }> {
   const nowMs = Math.floor(WALL_AT_START_MS + site.world.nowMs);
   const clusterId = prng.bytes(16).toHex();
-  drive.mend();
+  drive.clearFaults();
   let kept;
-  await recoverAsNewCluster(DATA, {
+  await recoverAsNewCluster(DATA_DIRECTORY, {
     nodeId: member.id,
     vfs: drive.files,
     verifier: () => new KvStateMachine().verifier(),
@@ -108,7 +110,10 @@ async function saveStaleBackup(job: Job, survivor: Machine): Promise<void> {
 }
 
 /** Returns the empty nodes whose `--cluster` names the survivor. The others cannot know of it. */
-function listing({ site }: Job, { survivor, lost }: Remains): readonly Machine[] {
+function emptyNodesThatListSurvivor(
+  { site }: Job,
+  { survivor, lost }: LostMajority,
+): readonly Machine[] {
   const entry = `${site.plan.heals ? "" : survivor.nodeId}=${survivor.url}`;
   return lost.filter((machine) =>
     machine.flags["cluster"]?.includes(entry) && urlsInSettingsOf(machine).includes(survivor.url)
@@ -119,11 +124,11 @@ function listing({ site }: Job, { survivor, lost }: Remains): readonly Machine[]
  * Starts the empty nodes while the only member with data is down. With `--heal on`, they must elect
  * no leader. With `--heal off`, they must exit once that member returns.
  */
-async function startWhileAway(job: Job, remains: Remains): Promise<void> {
+async function startWhileSurvivorIsDown(job: Job, remains: LostMajority): Promise<void> {
   const { site } = job;
   const { world, plan } = site;
   const { survivor, lost } = remains;
-  const empty = listing(job, remains);
+  const empty = emptyNodesThatListSurvivor(job, remains);
   await shutDown(job, survivor);
   for (const machine of lost) machine.start();
   await job.pause(2_000, 6_000);
@@ -142,14 +147,14 @@ async function startWhileAway(job: Job, remains: Remains): Promise<void> {
 }
 
 /** Checks that the empty nodes serve no read until each has exited or said what it waits for. */
-async function checkNoSecondStore(job: Job, remains: Remains): Promise<void> {
+async function checkNoSecondStore(job: Job, remains: LostMajority): Promise<void> {
   const { site, operator } = job;
   const { world } = site;
   const { survivor, lost } = remains;
   await world.until(() => !!survivor.run?.node);
   for (const machine of lost) if (!machine.hasFailed) machine.start();
   job.waitsFor = "the exit of the empty nodes, or their reason to wait";
-  const empty = listing(job, remains);
+  const empty = emptyNodesThatListSurvivor(job, remains);
   while (empty.some(({ hasFailed, run }) => !hasFailed && !run?.waitsFor)) {
     await Promise.all(empty.map(async (machine) => {
       const result = await orFailure(operator.curl(machine).count("", "linearizable"));

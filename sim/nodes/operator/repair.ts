@@ -22,13 +22,13 @@ export async function shutDown(job: Job, machine: Machine): Promise<void> {
  * Records that the operator has written off the member on a machine, so that losing its vote is no
  * violation.
  */
-export function giveUp({ site }: Job, { nodeId, isStray }: Machine): void {
+export function allowLossOfVote({ site }: Job, { nodeId, isStray }: Machine): void {
   if (!isStray) site.store.dismissed.add(nodeId);
 }
 
 /** Kills the node of a machine, and empties its data directory. */
 export function loseData(job: Job, machine: Machine): void {
-  giveUp(job, machine);
+  allowLossOfVote(job, machine);
   job.operator.inRepair.add(machine);
   machine.wipe(job.site.store.revision);
 }
@@ -79,7 +79,7 @@ export async function untilVoter(
     }
     job.waitsFor = `the vote of ${machine.name}`;
     if (world.nowMs < dueMs) continue;
-    await lookAfter(job, machine);
+    await troubleshoot(job, machine);
     dueMs = world.nowMs + patienceMs;
   }
   await job.site.untilReleased();
@@ -107,7 +107,7 @@ export async function remove(job: Job, id: string): Promise<void> {
     }));
 }
 
-async function lookAfter(job: Job, machine: Machine): Promise<void> {
+async function troubleshoot(job: Job, machine: Machine): Promise<void> {
   const { operator, site } = job;
   if (machine.hasFailed) return await joinAnew(job, machine);
   if (machine.run?.node && operator.inRepair.has(machine)) {

@@ -21,7 +21,7 @@ import { BackupDamagedError } from "@raftkv/storage/backup";
 import { basename } from "node:path/posix";
 import { BACKUPS } from "../checks/backups.ts";
 import { Failure } from "../clients/store_client.ts";
-import { DATA, type Machine } from "../site/machine.ts";
+import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { Store } from "../site/store.ts";
 import { inspectBackup } from "./maintenance.ts";
 import type { Backup, Job } from "./operator.ts";
@@ -40,7 +40,7 @@ export async function chooseScheduled(job: Job, host: Machine): Promise<Backup |
   const good = backups.goodOf(storeName);
   for (const { path } of store?.backups.toReversed() ?? []) {
     const name = basename(path);
-    const backup = await inspectBackup(files.readFile(BACKUPS, name)).catch(unlessDamaged);
+    const backup = await inspectBackup(files.readFile(BACKUPS, name)).catch(nullIfCorrupt);
     if (backup === null) continue;
     // A host with nothing but the backups of an accidental store offers no choice.
     if (good.length === 0) return null;
@@ -53,7 +53,7 @@ export async function chooseScheduled(job: Job, host: Machine): Promise<Backup |
   return null;
 }
 
-function unlessDamaged(error: unknown): null {
+function nullIfCorrupt(error: unknown): null {
   if (error instanceof BackupDamagedError) return null;
   throw error;
 }
@@ -62,9 +62,9 @@ function unlessDamaged(error: unknown): null {
 export async function maybeRestore({ flags, drive }: Machine, { bytes }: Backup): Promise<boolean> {
   const { id, cluster } = flags;
   if (id === undefined || cluster === undefined) return false;
-  drive.mend();
+  drive.clearFaults();
   await restoreBackup(await loadBackupFrom(ReadableStream.from([bytes]), "backup"), {
-    directory: DATA,
+    directory: DATA_DIRECTORY,
     id: id as NodeId,
     members: parseClusterList(cluster)!,
     vfs: drive.files,
@@ -77,7 +77,7 @@ export async function restoreAll(job: Job, backup: Backup): Promise<void> {
   const { site, prng } = job;
   if (prng.chance(0.5) && await maybeRestoreWithOldSettings(job, backup)) return;
   await emptyAll(job, backup);
-  site.store = site.found();
+  site.store = site.bootstrap();
   await restoreAndStart(job, backup);
 }
 

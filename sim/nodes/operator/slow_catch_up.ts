@@ -74,7 +74,7 @@ export const SLOW_CATCH_UP: Procedure = {
 /** Lets a member fall behind and catch up, and checks that. Returns the bytes that it was sent. */
 export async function catchUpSlowly(job: Job, backlog: Backlog): Promise<number> {
   const { site, operator, prng } = job;
-  await restartWithRoom(job, backlog);
+  await restartWithLargeQuota(job, backlog);
   const leader = site.leader!;
   const followers = prng.shuffled(site.members).filter((each) => each !== leader);
   const member = backlog.member === "new" ? prepareJoin(job) : followers.pop()!;
@@ -111,7 +111,7 @@ export async function catchUpSlowly(job: Job, backlog: Backlog): Promise<number>
  * Restarts the members with a quota large enough for the missed values. It sets their snapshot
  * threshold so that their logs keep those values as entries or compact them, as `form` says.
  */
-async function restartWithRoom(job: Job, { form }: Backlog): Promise<void> {
+async function restartWithLargeQuota(job: Job, { form }: Backlog): Promise<void> {
   const { site } = job;
   site.flags = {
     ...site.flags,

@@ -41,14 +41,14 @@ export interface Receipt {
 }
 
 /** The state of the bank's state machine. The types of its fields depend on the version. */
-export interface Books {
+export interface BankState {
   readonly receipts: Readonly<Record<string, Receipt>> | Map<string, Receipt>;
   readonly total: number | bigint;
   readonly changed?: Date;
 }
 
 /** The state machine of one release. A query returns the whole state. */
-export type Bank = DefinedStateMachine<Books, Payment, Receipt, void, Books>;
+export type Bank = DefinedStateMachine<BankState, Payment, Receipt, void, BankState>;
 
 /** Returns the fee that the bank charges for a payment under a version of its state machine. */
 export function feeOf(version: number): number {
@@ -56,7 +56,7 @@ export function feeOf(version: number): number {
 }
 
 /** Returns the receipts of a state by the ids of their payments. */
-export function receiptsOf({ receipts }: Books): ReadonlyMap<string, Receipt> {
+export function receiptsOf({ receipts }: BankState): ReadonlyMap<string, Receipt> {
   return receipts instanceof Map ? receipts : new Map(Object.entries(receipts));
 }
 
@@ -72,7 +72,7 @@ export interface BankOptions {
 
 /** Returns the bank's state machine as this release of the program defines it. */
 export function bankOf(release: number, { isCorrected, onApply, onLoss }: BankOptions): Bank {
-  const initial = (): Books => ({ receipts: {}, total: 0 });
+  const initial = (): BankState => ({ receipts: {}, total: 0 });
   return defineStateMachine({
     versions: Array.from({ length: release }, (_, at) => at + 1),
     initial,
@@ -81,17 +81,17 @@ export function bankOf(release: number, { isCorrected, onApply, onLoss }: BankOp
       const applied = pay(books ?? initial(), payment, context);
       if (isCorrected || payment.amount >= 0) return applied;
       onLoss();
-      return { result: applied.result } as Applied<Books, Receipt>;
+      return { result: applied.result } as Applied<BankState, Receipt>;
     },
     query: (books) => books,
   });
 }
 
 function pay(
-  books: Books,
+  books: BankState,
   { id, amount }: Payment,
   { version, timeMs }: ApplyContext,
-): { readonly state: Books; readonly result: Receipt } {
+): { readonly state: BankState; readonly result: Receipt } {
   const before = receiptsOf(books);
   const charged = amount + feeOf(version);
   const result = { version, charged, times: (before.get(id)?.times ?? 0) + 1 };

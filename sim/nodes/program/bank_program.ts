@@ -30,14 +30,14 @@ import { type Machine, SECRET } from "../site/machine.ts";
 import type { NodeRun, NodeStart } from "../site/node_run.ts";
 import type { PastState } from "../site/past_state.ts";
 import type { World } from "../world/world.ts";
-import { type Bank, bankOf, type Books, type Payment, type Receipt } from "./bank.ts";
+import { type Bank, bankOf, type BankState, type Payment, type Receipt } from "./bank.ts";
 
 /** One running process of the bank program, with its state machine and its embedded node. */
 export interface BankProcess {
   readonly run: NodeRun;
   readonly release: number;
   readonly bank: Bank;
-  readonly machine: RunningMachine<Books, Receipt, void, Books>;
+  readonly machine: RunningMachine<BankState, Receipt, void, BankState>;
   readonly node: MachineNode<MachineResult<Receipt>>;
 }
 
@@ -148,7 +148,7 @@ export class BankProgram implements Application {
    * Reads linearizably in the process on a host. `look` gets the live state, and must copy what it
    * keeps.
    */
-  query<T>(machine: Machine, look: (books: Books) => T, timeoutMs: number): Promise<T> {
+  query<T>(machine: Machine, look: (books: BankState) => T, timeoutMs: number): Promise<T> {
     return this.#call(machine, async ({ machine, node }) => {
       await node.readable({ timeoutMs });
       return look(machine.query());

@@ -32,7 +32,7 @@ import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Load } from "../storm.ts";
 import { UNAVAILABLE } from "../workloads/checkers/failures.ts";
 import type { Prng } from "../world/prng.ts";
-import { type Books, feeOf, type Receipt, receiptsOf } from "./bank.ts";
+import { type BankState, feeOf, type Receipt, receiptsOf } from "./bank.ts";
 import type { BankProgram } from "./bank_program.ts";
 
 const CALL_MS = 3_000;
@@ -81,7 +81,7 @@ export class Payments implements Load {
   endWatches(): void {}
 
   /** Checks the bank's final state against the recorded result of every payment. */
-  judge(books: Books): void {
+  checkFinalState(books: BankState): void {
     const { world } = this.#site;
     const receipts = receiptsOf(books);
     for (const [id, { amount, end }] of this.#attempts) {
@@ -172,7 +172,7 @@ export class Payments implements Load {
     const id = this.#lastAcknowledged;
     if (id === null) return;
     const what = `${machine.name} looks for ${id}`;
-    const look = (books: Books) => receiptsOf(books).has(id);
+    const look = (books: BankState) => receiptsOf(books).has(id);
     const isFound = await this.#call(what, this.#program.query(machine, look, CALL_MS));
     if (isFound === false) this.#site.world.fail("fresh", `${what}, which was acknowledged`);
   }

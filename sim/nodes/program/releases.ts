@@ -25,7 +25,9 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
       const { machines, members } = job.site;
       // The upgrade does not begin while a host is outside the members. If that host joined with
       // the old release, its node would stop once the others use the new version.
-      if (program.release === RELEASE_MAX || !isAlone(job) || machines.size > members.size) return;
+      if (
+        program.release === RELEASE_MAX || !isOnlyReleaseJob(job) || machines.size > members.size
+      ) return;
       await upgrade(job, program);
     },
   },
@@ -34,7 +36,7 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
     what: "a member starts with a release that lacks the cluster's version",
     share: 0.5,
     async run(job, program) {
-      if (program.version === 1 || !isAlone(job)) return;
+      if (program.version === 1 || !isOnlyReleaseJob(job)) return;
       const machine = job.take("restart");
       if (machine === undefined) return;
       const release = program.installed.get(machine)!;
@@ -96,7 +98,7 @@ async function startOldRelease(
   site.world.hit("a release without the cluster's version stops");
 }
 
-function isAlone(job: Job): boolean {
+function isOnlyReleaseJob(job: Job): boolean {
   return [...job.operator.jobs].every((other) =>
     other === job || !RELEASE_PROCEDURES.some(({ name }) => other.name.startsWith(`${name} `))
   );

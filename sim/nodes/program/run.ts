@@ -22,7 +22,7 @@ import { drawPlan, type Feature, type Plan } from "../plan.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
 import { reportOf, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
-import { type Books, receiptsOf } from "./bank.ts";
+import { type BankState, receiptsOf } from "./bank.ts";
 import { BankProgram } from "./bank_program.ts";
 import { Payments } from "./payments.ts";
 import { RELEASE_PROCEDURES } from "./releases.ts";
@@ -95,18 +95,18 @@ class Run {
   async carryOut(): Promise<void> {
     const site = this.#site;
     await this.#storm.setUp();
-    const before = await this.#live("first", site.plan.stormMs);
+    const before = await this.#runStorm("first", site.plan.stormMs);
     if (!site.plan.faults.includes(RESTORE.name)) return;
     await this.#storm.finish(RESTORE.name, async (job) => {
       await restore(job);
       if (isDeepStrictEqual(await this.#read(job), before)) return;
       site.world.fail("backup", "The restored state differs from that of the backup");
     });
-    await this.#live("second", site.plan.stormMs / 2);
+    await this.#runStorm("second", site.plan.stormMs / 2);
   }
 
   /** Runs a fault phase on the current cluster, checks the results, and returns the final state. */
-  async #live(name: string, stormMs: number): Promise<Books> {
+  async #runStorm(name: string, stormMs: number): Promise<BankState> {
     const payments = new Payments(this.#site, this.#program, name);
     await this.#storm.run(payments, { name, stormMs });
     await checkAgreement(this.#site);
@@ -117,7 +117,7 @@ class Run {
       await this.#awaitVersion(job);
       return await this.#read(job);
     });
-    payments.judge(books);
+    payments.checkFinalState(books);
     if (receiptsOf(books).values().some(({ charged }) => charged < 0)) {
       this.#site.world.hit("a corrected program gets its lost state back");
     }
@@ -160,8 +160,8 @@ class Run {
   }
 
   /** Reads the bank's state on every member, checks that all are equal, and returns it. */
-  async #read(job: Job): Promise<Books> {
-    const states: Books[] = [];
+  async #read(job: Job): Promise<BankState> {
+    const states: BankState[] = [];
     for (const member of this.#site.members) {
       const query = () => this.#program.query(member, (books) => structuredClone(books), READ_MS);
       states.push(await job.retry(`the state of ${member.name}`, query));

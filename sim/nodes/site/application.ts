@@ -33,7 +33,7 @@ export const STORE: Application = {
 const ROOT_TOKEN = "the-root-token-of-a-simulated-cluster";
 
 /** `raftkv serve` with a root token, so that every client needs a token. */
-export const GUARDED_STORE: Application = {
+export const STORE_WITH_AUTH: Application = {
   ...STORE,
   token: ROOT_TOKEN,
   start: (machine, options) =>

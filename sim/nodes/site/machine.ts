@@ -51,13 +51,13 @@ import { PastState } from "./past_state.ts";
 export type Flags = Readonly<Record<string, string>>;
 
 /** The path of the data directory on every simulated machine. */
-export const DATA = "/var/lib/raftkv";
+export const DATA_DIRECTORY = "/var/lib/raftkv";
 
 /** The secret with which the nodes of every simulated cluster authenticate each other. */
 export const SECRET = "the-secret-of-a-simulated-cluster";
 
 /** The parts of its `VirtualCluster` that a machine needs. */
-export interface Surroundings {
+export interface MachineContext {
   readonly world: World;
   readonly network: Network;
   readonly plan: Plan;
@@ -143,10 +143,10 @@ export class Machine {
    * The process that has exited for a disk fault and awaits its restart. Null cancels the restart.
    */
   #restart: Process | null = null;
-  readonly #site: Surroundings;
+  readonly #site: MachineContext;
   readonly #prng: Prng;
 
-  constructor(site: Surroundings, name: string, address: string) {
+  constructor(site: MachineContext, name: string, address: string) {
     this.#site = site;
     this.name = name;
     this.address = address;
@@ -195,7 +195,11 @@ export class Machine {
         clock: this.clock.mount(process, errorMs),
         memoryBytes: this.memoryBytes,
       }),
-      config: loadNodeConfig({ flags: { ...flags, data: DATA }, env: ENVIRONMENT, file: null }),
+      config: loadNodeConfig({
+        flags: { ...flags, data: DATA_DIRECTORY },
+        env: ENVIRONMENT,
+        file: null,
+      }),
       segmentBytesMax: this.#site.plan.segmentBytes,
       start: (options) =>
         this.#site.application.start(this, {
@@ -242,7 +246,7 @@ export class Machine {
   wipe(revision: number): void {
     this.kill();
     this.#note("loses its data");
-    this.drive.empty(DATA);
+    this.drive.empty(DATA_DIRECTORY);
     this.isEnabled = false;
     this.isStray = this.hasOldSettings = this.isDamaged = false;
     this.nodeId = this.configuration = null;
@@ -253,7 +257,14 @@ export class Machine {
   copyVolume(): Volume {
     const { nodeId, configuration, isStray, past: { revision } } = this;
     const wasDamaged = this.past.ledger?.wasDamaged ?? this.past.beganDamaged;
-    return { files: this.drive.read(DATA), nodeId, configuration, isStray, revision, wasDamaged };
+    return {
+      files: this.drive.read(DATA_DIRECTORY),
+      nodeId,
+      configuration,
+      isStray,
+      revision,
+      wasDamaged,
+    };
   }
 
   /**
@@ -263,7 +274,7 @@ export class Machine {
   mount(volume: Volume): void {
     this.wipe(volume.revision);
     this.#note(`gets a volume of ${volume.nodeId}`);
-    this.drive.write(DATA, volume.files);
+    this.drive.write(DATA_DIRECTORY, volume.files);
     this.nodeId = volume.nodeId;
     this.configuration = volume.configuration;
     this.isStray = volume.isStray;
@@ -288,7 +299,7 @@ export class Machine {
       this.#site.world.fail("falseAlarm", `${this.name} reports ${event.sides.join(" against ")}`);
     }
     if (kind === "stalled" || (event.kind === "leader_lost" && event.reason)) {
-      run.troubles.push(event);
+      run.problemEvents.push(event);
     }
     if (kind === "failed") run.isStopping = true;
     if (kind === "damaged" || kind === "repaired") run.lacksData = kind === "damaged";
@@ -334,7 +345,7 @@ export class Machine {
     this.isEnabled = false;
     this.hasFailed = true;
     if (this.expectedErrors.some((start) => String(exit.error).startsWith(start))) return;
-    if (REFUSALS.includes(name) && this.#mayBeRefused(run)) return;
+    if (JOIN_ERROR_NAMES.includes(name) && this.#mayBeRefused(run)) return;
     const rule = name === "NotAMemberError" || name === "RunsTwiceError" ? "place" : "exception";
     this.#site.world.fail(rule, `${this.name} (${this.nodeId}) exits: ${stackOf(exit.error)}`);
   }
@@ -342,7 +353,7 @@ export class Machine {
   #checkCleanStop({ node, hasDiskFailed }: NodeRun): void {
     // A start that was interrupted may not have removed what a crash had left.
     if (node === null || hasDiskFailed) return;
-    if (!this.drive.files.fileNames(DATA).includes(SAVING_SNAPSHOT_NAME)) return;
+    if (!this.drive.files.fileNames(DATA_DIRECTORY).includes(SAVING_SNAPSHOT_NAME)) return;
     this.#site.world.fail("cleanStop", `${this.name} leaves ${SAVING_SNAPSHOT_NAME} behind`);
   }
 
@@ -374,7 +385,7 @@ export class Machine {
  * The names of the errors with which a node exits if it cannot join or bootstrap a cluster with its
  * settings.
  */
-const REFUSALS = ["NotAMemberError", "JoinRefusedError", "ConfigError"];
+const JOIN_ERROR_NAMES = ["NotAMemberError", "JoinRefusedError", "ConfigError"];
 
 /**
  * The pause before the service manager restarts a node. It is `RestartSec` of

@@ -46,7 +46,7 @@ export class NodeRun {
   /** The peers whose clocks the node reports as different from its own. */
   readonly skewedPeers = new Set<string>();
   /** The events in which the node reported a stall, or its reason for stepping down as leader. */
-  readonly troubles: NodeEvent[] = [];
+  readonly problemEvents: NodeEvent[] = [];
   /**
    * Checks whether the node correctly reports that it cannot reach a majority; null while it
    * starts.

@@ -103,7 +103,7 @@ export class Store {
 
   /**
    * Whether the committed configuration has recorded this data directory, after a member mistook it
-   * for that of an initial member that is starting late (see `onTakenForLate`).
+   * for that of an initial member that is starting late (see `onEmptiedMemberAccepted`).
    */
   hasAdopted(incarnation: string | null): boolean {
     return this.#lateFounders.has(incarnation) &&
@@ -114,7 +114,7 @@ export class Store {
    * Records that a member has mistaken an initial member that lost its data for one that is
    * starting late. That breaks Raft's assumptions.
    */
-  onTakenForLate(incarnation: string): void {
+  onEmptiedMemberAccepted(incarnation: string): void {
     this.isBreached = true;
     this.#lateFounders.add(incarnation);
   }
@@ -150,7 +150,7 @@ export class Store {
    * That is so if this one began empty with the same cluster id, and the cluster version of `lost`
    * had no store ids.
    */
-  passesFor(lost: Store): boolean {
+  isIndistinguishableFrom(lost: Store): boolean {
     return lost !== this && this.restoredRevision === null &&
       this.#clusterId !== null && this.#clusterId === lost.#clusterId &&
       lost.#clusterVersion < STATE_VERSIONS.storeId;

@@ -22,7 +22,7 @@ import { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
 import type { World } from "../world/world.ts";
 import { type Application, STORE } from "./application.ts";
-import { DATA, type Flags, Machine } from "./machine.ts";
+import { DATA_DIRECTORY, type Flags, Machine } from "./machine.ts";
 import type { NodeRun } from "./node_run.ts";
 import { Store } from "./store.ts";
 
@@ -76,7 +76,7 @@ export class VirtualCluster {
     this.network = new Network(world, plan.latencyMs);
     this.flags = sharedFlags(plan);
     for (let count = 0; count < plan.founders; count++) this.members.add(this.addMachine());
-    this.store = this.found();
+    this.store = this.bootstrap();
     if (plan.founders === 1) this.store.soleFounderUrl = this.list[0]!.url;
     world.onStep = () => this.#observe();
   }
@@ -85,7 +85,7 @@ export class VirtualCluster {
    * Gives the members the settings to bootstrap a new cluster, and returns a `Store` that tracks
    * it.
    */
-  found(): Store {
+  bootstrap(): Store {
     const list = this.list;
     const cluster = list.map(({ id, url }) => `${id}=${url}`).join();
     [...this.members].forEach((machine, at) => machine.flags = { id: list[at]!.id, cluster });
@@ -233,7 +233,7 @@ export class VirtualCluster {
     this.network.unthrottle();
     for (const machine of this.machines) {
       machine.run?.process.pause(false);
-      machine.drive.mend();
+      machine.drive.clearFaults();
       machine.drive.syncMs = this.plan.syncMs;
       machine.clock.correct();
       machine.slowDown(1);
@@ -290,7 +290,7 @@ export class VirtualCluster {
     machine.run!.majorityReports = new MajorityReports(this.world, parts);
     const ledger = machine.past.ledger ??= new DiskLedger(this.world, {
       name: machine.name,
-      files: new StoredFiles(machine.drive.files, DATA),
+      files: new StoredFiles(machine.drive.files, DATA_DIRECTORY),
     });
     ledger.wasDamaged ||= machine.past.beganDamaged;
     new ObservedNode(this, { machine, parts, ledger }).start();

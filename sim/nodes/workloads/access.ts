@@ -54,10 +54,10 @@ export const ACCESS: Workload = {
         const created = certify === undefined || draw.chance(0.5)
           ? auth.createToken(name, { roles }).then(({ token }) => ({ token }))
           : auth.bindCertificate(name, { roles }).then(() => ({ tls: certify(name) }));
-        const credentials = await created.catch(secondCopy(user, "token_exists"));
+        const credentials = await created.catch(ignoreRefusalOfDuplicate(user, "token_exists"));
         if (credentials === null) return;
         const revoke = (token: string) =>
-          auth.revokeToken(token).catch(secondCopy(user, "token_not_found"));
+          auth.revokeToken(token).catch(ignoreRefusalOfDuplicate(user, "token_not_found"));
         await check(user, { name, credentials, answer: "allowed" });
         const answer = draw.pick(["allowed", "permission_denied", "unauthenticated"] as const);
         if (answer === "permission_denied") await auth.putRole(name, { read: others });
@@ -65,7 +65,7 @@ export const ACCESS: Workload = {
         await check(user, { name, credentials, answer });
         kept.push({ name, credentials, answer });
         for (const old of kept.splice(0, kept.length - KEPT_MAX)) {
-          await auth.deleteRole(old.name).catch(secondCopy(user, "role_not_found"));
+          await auth.deleteRole(old.name).catch(ignoreRefusalOfDuplicate(user, "role_not_found"));
           if (old.answer !== "unauthenticated") await revoke(old.name);
         }
       },
@@ -81,7 +81,7 @@ export const ACCESS: Workload = {
  * copy of the request. A browser's `fetch` can send such a copy. The handler ignores the error only
  * if the client has no `fetchOnce`, and reports the outcome as `unknown`.
  */
-function secondCopy(user: User, code: KvError["code"]): (error: unknown) => null {
+function ignoreRefusalOfDuplicate(user: User, code: KvError["code"]): (error: unknown) => null {
   return (error) => {
     const isInDoubt = error instanceof KvError && error.code === code &&
       error.outcome === "unknown";

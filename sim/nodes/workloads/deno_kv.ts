@@ -2,8 +2,8 @@
 // "folder", a group of keys with the same first part, and waits until a watch reports the write.
 // `checkers/ledger.ts` checks every value that the watch or a list returns.
 //
-// `DENO_KV` runs the step with `@raftkv/denokv`. The endurance tests run the same step, `visit`,
-// with Deno's own client against real processes.
+// `DENO_KV` runs the step with `@raftkv/denokv`. The endurance tests run the same step,
+// `runFolderStep`, with Deno's own client against real processes.
 
 import { AssertionError } from "@std/assert";
 import type { Value } from "@raftkv/client";
@@ -26,13 +26,18 @@ export const DENO_KV: Workload = {
     async step(user) {
       const { draw } = user;
       await using kv = await user.openKv("data");
-      await visit(kv, { ledger, draw, valueBytesMax: LIMITS.valueBytesMax, mayRepeat: false });
+      await runFolderStep(kv, {
+        ledger,
+        draw,
+        valueBytesMax: LIMITS.valueBytesMax,
+        mayRepeat: false,
+      });
     },
   }),
 };
 
-/** The options of `visit`. */
-export interface Visit {
+/** The options of `runFolderStep`. */
+export interface FolderStepOptions {
   readonly ledger: Ledger;
   readonly draw: Draw;
   readonly valueBytesMax: number;
@@ -44,14 +49,17 @@ export interface Visit {
  * Runs one step of the Deno KV workload on a "folder", a group of keys with the same first part. It
  * watches the folder's first key, writes all its keys, waits for the watch, and lists the folder.
  */
-export async function visit(kv: DenoKv, { ledger, draw, ...client }: Visit): Promise<void> {
+export async function runFolderStep(
+  kv: DenoKv,
+  { ledger, draw, ...client }: FolderStepOptions,
+): Promise<void> {
   const length = draw.chance(0.03) ? draw.limit(1_000) : draw.pick([1, 2, 20]);
   const folder = `${length}-${draw.between(1, 2)}`;
   const watch = kv.watch<[Value]>([[folder, "0"]]).values();
   const next = async () => {
     const { done, value: entries } = await watch.next();
     if (done) throw new AssertionError("A watch ended by itself");
-    for (const [key, version] of contentsOf(entries)) ledger.witness(key, version);
+    for (const [key, version] of contentsOf(entries)) ledger.checkSeen(key, version);
     return entries[0];
   };
   try {

@@ -8,7 +8,7 @@ import { pcg32, type Random } from "@raftkv/core";
  * Characters that JSON escapes or that take several bytes, for generated texts. Together they take
  * 12 bytes in UTF-8.
  */
-const AWKWARD = '"\\\né€🦕';
+const SPECIAL_CHARACTERS = '"\\\né€🦕';
 
 /** A seeded source of random numbers, names and values for the workloads. */
 export class Draw {
@@ -74,7 +74,7 @@ export class Draw {
   /** Returns a text of exactly this size in UTF-8. */
   text(sizeBytes: number): string {
     const word = this.word();
-    const unit = word + word + (this.chance(0.3) ? AWKWARD : word);
+    const unit = word + word + (this.chance(0.3) ? SPECIAL_CHARACTERS : word);
     const unitBytes = 3 * word.length;
     return unit.repeat(sizeBytes / unitBytes) + "".padEnd(sizeBytes % unitBytes, word);
   }

@@ -12,7 +12,7 @@
 // 2. B acquires the lock, and writes 6.
 // 3. A's write of 6 succeeds too, so one addition is lost. That breaks I29.
 
-import type { FencedWrite, Hold, StoreClient } from "../clients/store_client.ts";
+import type { FencedWrite, HeldLock, StoreClient } from "../clients/store_client.ts";
 import { check } from "./checkers/failures.ts";
 import { Tally } from "./checkers/tally.ts";
 import { PROTOCOLS, type User } from "./user.ts";
@@ -49,7 +49,7 @@ export const LOST_LOCKS: Workload = {
     async step(user) {
       const { draw } = user;
       const cut = new AbortController();
-      await using holder = user.mortal(cut.signal);
+      await using holder = user.forkDisconnectable(cut.signal);
       const name = draw.word();
       const method = draw.pick(["lock", "elect"] as const);
       const options = { ttl: 1, timeoutMs: 5_000 };
@@ -83,7 +83,7 @@ export class LockedCounter implements Scenario {
   readonly #key: string;
   readonly #times: LockTimes;
   readonly #tally = new Tally("fencing");
-  #lastHold: Hold | null = null;
+  #lastHold: HeldLock | null = null;
 
   constructor(key: string, times: LockTimes) {
     this.#key = key;
@@ -117,7 +117,7 @@ export class LockedCounter implements Scenario {
     check.fencing(at < 0, `Token ${tokens[at]} wrote after ${tokens[at - 1]}`);
   }
 
-  #write(hold: Hold, count: number): Promise<void> {
+  #write(hold: HeldLock, count: number): Promise<void> {
     return this.#tally.add(async () => {
       const write = await hold.put(this.#key, count);
       if (write !== null) this.writes.push(write);

@@ -126,7 +126,7 @@ export class Numbers implements Scenario {
       if (message.kind === "start") {
         checker = new WatchChecker(ledger, { matches, after: reached });
         const { entries, revision } = message;
-        if (entries !== undefined) ledger.witnessAll(contentsOf(entries), { matches, revision });
+        if (entries !== undefined) ledger.checkAllSeen(contentsOf(entries), { matches, revision });
       } else checker!.onMessage(message);
       if (message.kind === "change") user.options.hit?.("a watch delivers events");
       if (reached >= due) break;

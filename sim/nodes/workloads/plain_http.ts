@@ -50,7 +50,7 @@ export const PLAIN_HTTP: Workload = {
         const response = await user.plain().fetch(path, { headers: { accept: BYTES } });
         const found = Number(response.headers.get("raftkv-mod-revision"));
         assertEquals(Math.min(found, revision), revision, "A read is older than its minRevision");
-        ledger.witness(key, { digest: digestOf(await response.bytes()), revision: found });
+        ledger.checkSeen(key, { digest: digestOf(await response.bytes()), revision: found });
       },
     };
   },

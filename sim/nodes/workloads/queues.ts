@@ -101,7 +101,7 @@ async function listen(
   let isCutOff = false;
   const send: Fetch = (url, init) =>
     isCutOff ? Promise.reject(new TypeError("Network is down")) : user.options.fetch(url, init);
-  await using program = user.mortal(
+  await using program = user.forkDisconnectable(
     death.signal,
     timed(notingOutages(send, { user, listener }), { user, listener }),
   );

@@ -46,20 +46,20 @@ export const TRANSACTIONS: Workload = {
         const { revision, results } = await kv.txn().then(...puts, ...reads).commit();
         for (const result of results) {
           const shown = "items" in result
-            ? whole(result.items)
+            ? assertOneRevision(result.items)
             : contentsOf([result.prevKv ?? null]);
-          for (const [key, version] of shown) ledger.witness(key, version);
+          for (const [key, version] of shown) ledger.checkSeen(key, version);
         }
         return revision;
       });
       const list = kv.list({ prefix, pageSize: draw.between(10, 200), reverse: draw.chance(0.5) });
-      await ledger.read({ prefix }, () => Array.fromAsync(list).then(whole));
+      await ledger.read({ prefix }, () => Array.fromAsync(list).then(assertOneRevision));
     },
   }),
 };
 
 /** Asserts that one transaction wrote all the entries, and returns them as `Contents`. */
-function whole(entries: readonly StoredEntry[]): Contents {
+function assertOneRevision(entries: readonly StoredEntry[]): Contents {
   const revisions = new Set(entries.map(({ modRevision }) => modRevision));
   assert(
     revisions.size <= 1,

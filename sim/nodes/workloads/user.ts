@@ -80,7 +80,7 @@ export class User implements AsyncDisposable {
    * Returns a second program that can be cut off from the cluster. Its requests go through `send`
    * until `death` aborts. After that, each request fails without reaching a node.
    */
-  mortal(death: AbortSignal, send: Fetch = this.options.fetch): User {
+  forkDisconnectable(death: AbortSignal, send: Fetch = this.options.fetch): User {
     // Status 400 makes the request fail at once, because no client retries after it.
     const untilDeath: Fetch = (url, init) =>
       death.aborted ? Promise.resolve(new Response("", { status: 400 })) : send(url, init);

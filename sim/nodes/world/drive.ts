@@ -54,7 +54,7 @@ export class Drive {
   }
 
   /** Ends the added delay, the I/O errors and the lack of space. Corrupt files stay corrupt. */
-  mend(): void {
+  clearFaults(): void {
     this.extraMs = 0;
     this.fails = null;
     this.files.capacityBytes = CAPACITY_BYTES;

@@ -6,7 +6,7 @@ import { AssertionError } from "@std/assert";
 import type { DenoKv } from "@raftkv/denokv";
 import { noResponse } from "../../../sim/nodes/clients/store_client.ts";
 import { BrokenRule } from "../../../sim/nodes/workloads/checkers/failures.ts";
-import { visit } from "../../../sim/nodes/workloads/deno_kv.ts";
+import { runFolderStep } from "../../../sim/nodes/workloads/deno_kv.ts";
 import type { Workload } from "../../../sim/nodes/workloads/workload.ts";
 
 /** The largest value that Deno's client sends. */
@@ -25,11 +25,13 @@ export const BUILT_IN_DENO_KV: Workload = {
       using kv = await Deno.openKv(`${draw.pick(connect.endpoints)}/deno/data`)
         .catch((error) => Promise.reject(noResponse(error)));
       const valueBytesMax = BUILT_IN_VALUE_BYTES_MAX;
-      await visit(kv as DenoKv, { ledger, draw, valueBytesMax, mayRepeat: true }).catch((error) => {
-        const isBroken = !(error instanceof AssertionError || error instanceof BrokenRule) &&
-          BROKEN.test(error.message);
-        throw isBroken ? noResponse(error) : error;
-      });
+      await runFolderStep(kv as DenoKv, { ledger, draw, valueBytesMax, mayRepeat: true }).catch(
+        (error) => {
+          const isBroken = !(error instanceof AssertionError || error instanceof BrokenRule) &&
+            BROKEN.test(error.message);
+          throw isBroken ? noResponse(error) : error;
+        },
+      );
     },
   }),
 };

@@ -11,7 +11,7 @@ import {
   withLeader,
   withVote,
 } from "../../../sim/explore/history.ts";
-import { checkGrant, checkPair, checkSent, checkStep } from "../../../sim/explore/rules.ts";
+import { checkPair, checkReadIndex, checkSent, checkStep } from "../../../sim/explore/rules.ts";
 import type { View } from "../../../sim/explore/view.ts";
 import { accepted, entries, vote } from "../../support/harness/raft_messages.ts";
 
@@ -73,7 +73,7 @@ const BROKEN: readonly (readonly [rule: string, () => void])[] = [
     () => checkPair(leader([1], { matches: new Map([[N2, 1 as LogIndex]]) }), view([], { id: N2 })),
   ],
   ["I19", () => checkSent(view([]), sent(accepted(3, 2), { term: 3, log: [1] }))],
-  ["I24", () => checkGrant({ token: 2, index: 1 as LogIndex })],
+  ["I24", () => checkReadIndex({ token: 2, index: 1 as LogIndex })],
 ];
 
 for (const [at, [rule, breakIt]] of BROKEN.entries()) {

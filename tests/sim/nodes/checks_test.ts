@@ -116,7 +116,7 @@ Deno.test("BackupChecker flags a node that saves a new backup without reporting 
   const report = (revision: number) => (world: World) => {
     const { shelf, nameOf, save } = shelfIn(world);
     save(5);
-    shelf.maybeDamageLast();
+    shelf.maybeCorruptLast();
     shelf.maybeTakeReport(nameOf(revision));
     save(9);
   };

@@ -1,8 +1,8 @@
 // Real nodes on virtual disks that fail.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { ROTTEN_SNAPSHOT } from "../../../sim/nodes/operator/damage.ts";
-import { DATA, type Machine } from "../../../sim/nodes/site/machine.ts";
+import { CORRUPT_LEADER_SNAPSHOT } from "../../../sim/nodes/operator/damage.ts";
+import { DATA_DIRECTORY, type Machine } from "../../../sim/nodes/site/machine.ts";
 import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { IO_ERROR } from "../../../sim/nodes/world/drive.ts";
 import { withThreeNodes } from "./three_nodes.ts";
@@ -48,7 +48,7 @@ Deno.test(
   heavy,
   () =>
     withThreeNodes(async ({ world }, storm) => {
-      await storm.finish(ROTTEN_SNAPSHOT.name, ROTTEN_SNAPSHOT.run);
+      await storm.finish(CORRUPT_LEADER_SNAPSHOT.name, CORRUPT_LEADER_SNAPSHOT.run);
       assert(world.marks.count("a leader replaces its damaged snapshot") > 0);
     }),
 );
@@ -67,8 +67,13 @@ Deno.test(
         }
         await joiner.stop();
         const { files } = joiner.drive;
-        for (const name of files.fileNames(DATA).filter((each) => each.endsWith(".bin"))) {
-          files.writeFile(DATA, { name, bytes: files.readFile(DATA, name).slice(0, -1) });
+        for (
+          const name of files.fileNames(DATA_DIRECTORY).filter((each) => each.endsWith(".bin"))
+        ) {
+          files.writeFile(DATA_DIRECTORY, {
+            name,
+            bytes: files.readFile(DATA_DIRECTORY, name).slice(0, -1),
+          });
         }
         joiner.past.ledger!.wasDamaged = true;
         joiner.start();

@@ -30,7 +30,7 @@ function clientOf(site: VirtualCluster, name: string, transport?: "HTTP" | "WebS
 
 async function loseAllData({ site }: Job): Promise<void> {
   for (const machine of site.members) machine.wipe(0);
-  site.store = site.found();
+  site.store = site.bootstrap();
   for (const machine of site.members) machine.start();
   await site.world.until(() => site.isSetUp);
 }
@@ -72,7 +72,7 @@ for (const { event, versionMax, cluster, follows } of CASES) {
           assert(await site.world.until(() => mirror.state.has("late"), 60_000));
           assertEquals([...mirror.state.keys()], follows ? ["early", "late"] : ["late", "old"]);
         }
-        assertEquals(site.store.passesFor(lost), !follows);
+        assertEquals(site.store.isIndistinguishableFrom(lost), !follows);
       }, { ...cluster, versionMax }),
   );
 }
@@ -87,7 +87,7 @@ function runFleet({ isExempt }: { readonly isExempt: boolean }): Promise<void> {
     await site.world.sleep(3_000);
     const lost = site.store;
     await storm.finish("total loss", loseAllData);
-    if (!isExempt) site.store.passesFor = () => false;
+    if (!isExempt) site.store.isIndistinguishableFrom = () => false;
     await putOften(clientOf(site, "second writer"), "fleet/new", lost.revision + 1);
     await fleet.check();
   }, { ...SAME_ID, versionMax: 4 });
@@ -110,15 +110,18 @@ function storeAt(...versions: number[]): Store {
 
 Deno.test("the mirror consistency check does not exempt a mirror that was started on the current store", () => {
   const store = storeAt(4);
-  assertEquals([store.passesFor(storeAt(4)), store.passesFor(store)], [true, false]);
+  assertEquals([store.isIndistinguishableFrom(storeAt(4)), store.isIndistinguishableFrom(store)], [
+    true,
+    false,
+  ]);
 });
 
 Deno.test("the mirror consistency check does not exempt a mirror whose store had a node at cluster version 6", () => {
-  assertEquals(storeAt(4).passesFor(storeAt(4, 6, 4)), false);
+  assertEquals(storeAt(4).isIndistinguishableFrom(storeAt(4, 6, 4)), false);
 });
 
 Deno.test("the mirror consistency check does not exempt a mirror if a restore wrongly keeps the cluster id", () => {
   const restored = storeAt(4);
   restored.restoredRevision = 7;
-  assertEquals(restored.passesFor(storeAt(4)), false);
+  assertEquals(restored.isIndistinguishableFrom(storeAt(4)), false);
 });

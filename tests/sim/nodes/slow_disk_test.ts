@@ -15,11 +15,11 @@ import { ATOMIC_WRITE_OUTPUT, STATUS } from "@raftkv/core/kv-connect";
 import { openKv } from "@raftkv/denokv";
 import { EtcdClient } from "../../../sim/nodes/clients/etcd_client.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
-import { sendRequests, WRITTEN } from "../../../sim/nodes/liveness/requests.ts";
+import { sendRequests, WRITTEN_PREFIX } from "../../../sim/nodes/liveness/requests.ts";
 import { runHealth } from "../../../sim/nodes/operator/health.ts";
 import type { Operator } from "../../../sim/nodes/operator/operator.ts";
 import { startEmpty } from "../../../sim/nodes/operator/repair.ts";
-import { DATA, type Machine } from "../../../sim/nodes/site/machine.ts";
+import { DATA_DIRECTORY, type Machine } from "../../../sim/nodes/site/machine.ts";
 import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { Process } from "../../../sim/nodes/world/process.ts";
 import { STAGED_SNAPSHOT_NAME } from "../../../storage/snapshot/snapshot_header.ts";
@@ -66,7 +66,9 @@ async function metricOf(operator: Operator, machine: Machine, series: string): P
 
 function troublesOf({ run }: Machine): ReadonlySet<unknown> {
   return new Set(
-    run!.troubles.map((event) => "what" in event ? event.what : "reason" in event && event.reason),
+    run!.problemEvents.map((event) =>
+      "what" in event ? event.what : "reason" in event && event.reason
+    ),
   );
 }
 
@@ -99,7 +101,7 @@ for (const joiners of [0, 2]) {
         setSyncs(members, Infinity);
         await sendRequests(operator, { machines: [...members], durationMs: 25_000 });
         setSyncs(members, 1);
-        for (const { drive } of members) drive.mend();
+        for (const { drive } of members) drive.clearFaults();
         await curl.put("after", 1);
         assertEquals([(await curl.get("leased"))?.value, store.term - term], [1, 1]);
         assert(troublesOf(leader!).has("stalled_disk"));
@@ -171,7 +173,7 @@ Deno.test(
       await site.world.sleep(60_000);
       assertMatch((await problemsOf(operator)).join(), /has stopped advancing/);
       let createdFiles = 0;
-      drive.mend();
+      drive.clearFaults();
       drive.fails = (kind) => {
         if (kind === "create") createdFiles++;
         return false;
@@ -192,7 +194,7 @@ Deno.test(
       await follower.stop();
       await sendRequests(operator, { machines: [site.leader!], durationMs: 10_000 });
       follower.drive.onChange = () => {
-        if (follower.drive.files.fileNames(DATA).includes(STAGED_SNAPSHOT_NAME)) {
+        if (follower.drive.files.fileNames(DATA_DIRECTORY).includes(STAGED_SNAPSHOT_NAME)) {
           setSyncs([follower], Infinity);
         }
       };
@@ -231,7 +233,7 @@ for (const role of ["follower", "leader"]) {
         assertEquals(await probesOf(operator, sick), ["ok", "disk_stalled", "disk_stalled"]);
         assertEquals(troublesOf(sick).has("slow_disk"), role === "leader");
 
-        sick.drive.mend();
+        sick.drive.clearFaults();
         await world.sleep(5_000);
         for (const machine of members) {
           assertEquals(await probesOf(operator, machine), ["ok", "ok", "ok"]);
@@ -291,9 +293,9 @@ function startPinnedCalls(operator: Operator, machine: Machine): Record<string, 
   const lock = (client: EtcdClient) =>
     client.withLock({ ttl: 600, timeoutMs: 600_000 }, () => world.sleep(600_000));
   const calls = {
-    "HTTP watch": Array.fromAsync(operator.curl(machine).watch(WRITTEN, signal)),
-    "patient watch": Array.fromAsync(patient.watch(WRITTEN, signal)),
-    "strict watch": Array.fromAsync(strict.watch(WRITTEN, signal)),
+    "HTTP watch": Array.fromAsync(operator.curl(machine).watch(WRITTEN_PREFIX, signal)),
+    "patient watch": Array.fromAsync(patient.watch(WRITTEN_PREFIX, signal)),
+    "strict watch": Array.fromAsync(strict.watch(WRITTEN_PREFIX, signal)),
     "holder": lock(patient),
     "patient lock": world.sleep(500).then(() => lock(patient)),
     "strict lock": world.sleep(500).then(() => lock(strict)),
@@ -374,7 +376,7 @@ Deno.test(
       assertEquals(await problemsOf(operator), []);
       await requests;
       assertGreater(leader!.run!.status!.snapshotIndex, 0);
-      assertEquals([...members].flatMap(({ run }) => run!.troubles), []);
+      assertEquals([...members].flatMap(({ run }) => run!.problemEvents), []);
     }, { snapshotLogBytes: 2_000 }),
 );
 

@@ -113,8 +113,8 @@ Deno.test("the Ledger checker allows early expiry only for a wall-clock deadline
 Deno.test("the Ledger checker rejects a key whose version exceeds its number of writes", async () => {
   const ledger = await written();
   const found = { digest: digestOf("v4"), revision: 4 };
-  ledger.witness(key, { ...found, version: 3 });
-  assertThrows(() => ledger.witness(key, { ...found, version: 4 }), Error, "has version 4");
+  ledger.checkSeen(key, { ...found, version: 3 });
+  assertThrows(() => ledger.checkSeen(key, { ...found, version: 4 }), Error, "has version 4");
 });
 
 Deno.test("the Ledger checker rejects a write whose revision is below one already acknowledged for another key", async () => {
@@ -134,7 +134,7 @@ Deno.test("the Ledger checker rejects a delete that reports an existing key as m
 Deno.test("the Ledger checker rejects a list result that does not match the state at its revision", async () => {
   const ledger = await written();
   const list = (revision: number) =>
-    ledger.witnessAll(holding("v3", 3), { matches: () => true, revision });
+    ledger.checkAllSeen(holding("v3", 3), { matches: () => true, revision });
   list(3);
   assertThrows(() => list(2), Error, "later than");
   assertThrows(() => list(4), Error, "is lost");

@@ -115,7 +115,7 @@ export class VirtualStore {
   /** Replaces the store by an empty one, which repeats revisions and the ids of leases. */
   replace(): void {
     for (const machine of this.site.members) machine.wipe(0);
-    this.site.store = this.site.found();
+    this.site.store = this.site.bootstrap();
     this.start();
   }
 

@@ -121,7 +121,7 @@ export class Ledger {
    * may repeat it.
    */
   allowRepetitions(changes: readonly Change[]): void {
-    // The method `witness` ties a write to a revision only if no other write explains the value.
+    // `checkSeen` ties a write to a revision only if no other write explains the value.
     // Two equal writes of unknown outcome are therefore never tied, and can explain any number of
     // repetitions.
     for (const change of [...changes, ...changes]) this.#open(change);
@@ -157,7 +157,7 @@ export class Ledger {
     const floors = new Map(keys.map((key) => [key, this.#historyOf(key).floor]));
     const contents = await send();
     for (const [key, floor] of floors) this.#checkFresh(key, { found: contents.get(key), floor });
-    for (const [key, found] of contents) this.witness(key, found);
+    for (const [key, found] of contents) this.checkSeen(key, found);
     return contents;
   }
 
@@ -165,7 +165,7 @@ export class Ledger {
    * Checks a value that a client saw, which may be stale: a recorded write must have stored it at
    * that revision. Later linearizable reads must not return an older value.
    */
-  witness(key: string, found: Version): void {
+  checkSeen(key: string, found: Version): void {
     const history = this.#historyOf(key);
     const [write, other] = sourcesOf(history, found);
     if (write === undefined) {
@@ -187,13 +187,13 @@ export class Ledger {
   }
 
   /** Checks that `contents` is the complete state of the matching keys at `revision`. */
-  witnessAll(
+  checkAllSeen(
     contents: Contents,
     { matches, revision }: { matches: Matcher; revision: number },
   ): void {
     for (const [key, found] of contents) {
       check.serializable(found.revision <= revision, `${key} is later than revision ${revision}`);
-      this.witness(key, found);
+      this.checkSeen(key, found);
     }
     for (const { key, revision: floor } of this.changes(matches)) {
       if (floor <= revision) this.#checkFresh(key, { found: contents.get(key), floor });

@@ -61,7 +61,7 @@ export interface Delivery {
   isHandled: boolean;
 }
 
-interface Fate extends Message {
+interface MessageRecord extends Message {
   outcome: "applied" | "not_applied" | "unknown";
   readonly deliveries: Delivery[];
 }
@@ -70,7 +70,7 @@ interface Fate extends Message {
 export class QueueChecker {
   /** The number of messages whose write has succeeded. */
   acknowledged = 0;
-  readonly #fates: Fate[] = [];
+  readonly #messages: MessageRecord[] = [];
 
   /**
    * Creates one message for each flag in `poisoned`, passes the messages to `send`, and records the
@@ -80,9 +80,13 @@ export class QueueChecker {
     poisoned: readonly boolean[],
     send: (messages: readonly Message[]) => Promise<unknown>,
   ): Promise<void> {
-    const messages = poisoned.map((isPoison, at) => ({ id: this.#fates.length + at, isPoison }));
-    const fates = messages.map((each): Fate => ({ ...each, outcome: "unknown", deliveries: [] }));
-    this.#fates.push(...fates);
+    const messages = poisoned.map((isPoison, at) => ({ id: this.#messages.length + at, isPoison }));
+    const fates = messages.map((each): MessageRecord => ({
+      ...each,
+      outcome: "unknown",
+      deliveries: [],
+    }));
+    this.#messages.push(...fates);
     await send(messages).catch((error) => {
       if (isNotApplied(error)) fates.forEach((fate) => fate.outcome = "not_applied");
       throw error;
@@ -93,7 +97,7 @@ export class QueueChecker {
 
   /** Records that a listener's handler was called with the message `id`. */
   onDelivery(id: number, delivery: Delivery): void {
-    this.#fates[id]!.deliveries.push(delivery);
+    this.#messages[id]!.deliveries.push(delivery);
   }
 
   /**
@@ -104,7 +108,7 @@ export class QueueChecker {
    * @param options `mayBeFull`: whether listeners may have handled messages without claiming them.
    */
   check(failed: ReadonlyMap<number, number>, { mayBeFull }: { readonly mayBeFull: boolean }): void {
-    for (const { id, isPoison, outcome, deliveries } of this.#fates) {
+    for (const { id, isPoison, outcome, deliveries } of this.#messages) {
       const message = `Message ${id}, delivered at [${deliveries.map(({ atMs }) => atMs)}],`;
       const losses = failed.get(id);
       if (outcome !== "applied" && deliveries.length === 0 && losses === undefined) continue;

@@ -57,7 +57,7 @@ export class WatchChecker {
     const before = this.#versions.get(key);
     const follows = before === undefined || (version === 0 ? before > 0 : version === before + 1);
     check.watch(follows, `A watch missed an event before ${place}`);
-    if (version > 0) this.#ledger.witness(key, { digest: digestOf(value), revision, version });
+    if (version > 0) this.#ledger.checkSeen(key, { digest: digestOf(value), revision, version });
     this.revision = revision - 1;
     this.#seen.add(place);
     this.#versions.set(key, version);
