@@ -26,7 +26,10 @@ export const serveCommand: Command = defineCommand({
     "must replace the old one. With --heal on, it does so by itself and keeps its name.",
     "Each setting comes from its flag, from an environment variable such as " +
     "RAFTKV_HEARTBEAT_MS, or from the --config file (heartbeatMs), in this order. " +
-    "docs/configuration.md describes all settings.",
+    "docs/reference.md#settings lists all settings with their variables and ranges, and " +
+    "docs/configuration.md says when to change them.",
+    "A SIZE is a number of bytes, or a whole number of KiB, MiB, GiB or TiB, as in 64MiB. " +
+    "MS is a number of milliseconds, or a duration with units, as in 90s or 1h30m.",
     "The cluster needs a secret if other machines can connect. Set it in RAFTKV_SECRET, in the " +
     "file, or with --secret-file. It has no flag, because other users can read the arguments " +
     "of a process.",
@@ -127,7 +130,11 @@ async function serveFlags() {
   const settings = NODE_SETTINGS.filter((setting) => setting.isSecret !== true);
   return [
     { name: "config", value: "FILE", summary: "JSON file with settings" },
-    ...settings.map(({ name, meaning }) => ({ name, value: "VALUE", summary: meaning })),
+    ...settings.map(({ name, meaning, placeholder = "VALUE" }) => ({
+      name,
+      value: placeholder,
+      summary: meaning,
+    })),
     {
       name: "supervised",
       summary: "stop when standard input ends, and ignore Ctrl-C; for a supervisor",
@@ -135,7 +142,8 @@ async function serveFlags() {
     {
       name: "memory-share",
       value: "SHARE",
-      summary: "this node's share of the machine, in bytes or as 1/3; --memory-bytes overrides it",
+      summary: "this node's share of the machine's memory, as a SIZE or a fraction such as 1/3; " +
+        "--memory-bytes overrides it",
     },
     {
       name: "stay",
@@ -144,7 +152,7 @@ async function serveFlags() {
     },
     {
       name: "pause",
-      value: "VALUE",
+      value: "on|off",
       summary:
         "on: do not start a node, and wait to be stopped, to repair a container's data (default: RAFTKV_PAUSE)",
     },

@@ -1,7 +1,13 @@
 // The settings of scheduled backups.
 
 import { resolve, sep } from "node:path";
-import { ConfigError, duration, filePath, integer, type SettingReader } from "./config_sources.ts";
+import {
+  ConfigError,
+  directoryPath,
+  duration,
+  integer,
+  type SettingReader,
+} from "./config_sources.ts";
 
 /** The schedule of a node's backups. */
 export interface BackupConfig {
@@ -40,7 +46,10 @@ const KEEP_DEFAULT = 24;
 
 /** The settings, by their fields in a configuration file. */
 export const BACKUP_SETTINGS = {
-  backupDir: filePath("backup-dir", "directory for scheduled backups (default: none are written)"),
+  backupDir: directoryPath(
+    "backup-dir",
+    "directory for scheduled backups (default: none are written)",
+  ),
   backupIntervalMs: duration({
     name: "backup-interval-ms",
     meaning: `time between two backups (default ${INTERVAL_MS_DEFAULT})`,

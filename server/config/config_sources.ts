@@ -1,6 +1,7 @@
 // Reads settings from flags, environment and file.
 
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
+import { parseSize } from "./size_units.ts";
 
 /** The sources of settings. An earlier one overrides the later ones. */
 export interface ConfigSources {
@@ -26,6 +27,8 @@ export interface Setting<T> {
   readonly name: string;
   /** A description in a few words, for `--help`. */
   readonly meaning: string;
+  /** The word that stands for the value in `--help`, such as `URL`, `FILE`, `SIZE` or `MS`. */
+  readonly placeholder?: string;
   /** The format of its value, for messages. */
   readonly expected: string;
   /** Whether the value is secret: messages do not show it, and it cannot be a flag. */
@@ -76,23 +79,34 @@ export function duration(options: Parameters<typeof integer>[0]): Setting<number
   const plain = integer(options);
   return {
     ...plain,
+    placeholder: "MS",
     expected: `${plain.expected}, or so many milliseconds with units, as in 500ms, 90s or 1h30m`,
     parse: (text) => plain.parse(`${parseDuration(text) ?? text}`),
   };
 }
 
-/** Creates a setting for the path of a file or directory. */
+/** Creates a setting for the path of a file. */
 export function filePath(name: string, meaning: string): Setting<string> {
-  return { name, meaning, expected: "a path", parse: (text) => text === "" ? null : text };
+  const parse = (text: string) => text === "" ? null : text;
+  return { name, meaning, placeholder: "FILE", expected: "a path", parse };
+}
+
+/** Creates a setting for the path of a directory. */
+export function directoryPath(name: string, meaning: string): Setting<string> {
+  return { ...filePath(name, meaning), placeholder: "DIR" };
 }
 
 /** Creates a setting for one of several names. */
 export function oneOf<Name extends string>(
   name: string,
-  { meaning, names }: { readonly meaning: string; readonly names: readonly Name[] },
+  { meaning, names, placeholder = names.join("|") }: {
+    readonly meaning: string;
+    readonly names: readonly Name[];
+    readonly placeholder?: string;
+  },
 ): Setting<Name> {
   const parse = (text: string) => names.find((each) => each === text) ?? null;
-  return { name, meaning, expected: `one of ${names.join(", ")}`, parse };
+  return { name, meaning, placeholder, expected: `one of ${names.join(", ")}`, parse };
 }
 
 /** Creates a setting that is `on` or `off`. */
@@ -112,6 +126,7 @@ export function integer(
   return {
     name,
     meaning,
+    placeholder: "N",
     expected: `a whole number from ${min} to ${max}`,
     parse: (text) => {
       const value = /^\d{1,13}$/.test(text) ? Number(text) : NaN;
@@ -125,12 +140,9 @@ export function byteSize(options: Parameters<typeof integer>[0]): Setting<number
   const plain = integer(options);
   return {
     ...plain,
+    placeholder: "SIZE",
     expected: `${plain.expected}, or such a size in KiB, MiB, GiB or TiB`,
-    parse: (text) => {
-      const [, count, prefix] = /^(\d+)([KMGT])iB$/.exec(text) ?? [];
-      if (prefix === undefined) return plain.parse(text);
-      return plain.parse(`${Number(count) * 1_024 ** (1 + "KMGT".indexOf(prefix))}`);
-    },
+    parse: (text) => plain.parse(`${parseSize(text) ?? text}`),
   };
 }
 

@@ -1,6 +1,13 @@
 // Limits on connections and requests: settings, ranges and defaults.
 
-import { integer, milliseconds, type Setting, type SettingReader } from "./config_sources.ts";
+import {
+  byteSize,
+  integer,
+  milliseconds,
+  type Setting,
+  type SettingReader,
+} from "./config_sources.ts";
+import { formatSize } from "./size_units.ts";
 
 /** Limits on connections and requests. */
 export interface ListenerLimits {
@@ -40,9 +47,10 @@ export const LIMIT_SETTINGS: Readonly<Record<keyof ListenerLimits, Setting<numbe
     min: 1,
     max: 1_000_000,
   }),
-  headerBytesMax: integer({
+  headerBytesMax: byteSize({
     name: "header-bytes-max",
-    meaning: `maximum size of request line and headers (default ${LISTENER_LIMITS.headerBytesMax})`,
+    meaning: "maximum size of request line and headers " +
+      `(default ${formatSize(LISTENER_LIMITS.headerBytesMax)})`,
     // A prefix of 2,048 bytes, percent-encoded, its cursor, and room for headers.
     min: 16_384,
     max: 1_048_576,

@@ -3,6 +3,7 @@
 import { LIMITS } from "@raftkv/core";
 import { ETCD_LIMITS } from "@raftkv/core/kv";
 import { byteSize, integer, onOrOff, type SettingReader } from "./config_sources.ts";
+import { formatSize } from "./size_units.ts";
 
 /** The defaults, which are etcd's but for the open list. */
 export const ETCD_DEFAULTS = {
@@ -37,7 +38,8 @@ export const ETCD_SETTINGS = {
   }),
   etcdRequestBytesMax: byteSize({
     name: "etcd-request-bytes-max",
-    meaning: `largest request of etcd's API (default ${ETCD_DEFAULTS.etcdRequestBytesMax})`,
+    meaning: "largest request of etcd's API " +
+      `(default ${formatSize(ETCD_DEFAULTS.etcdRequestBytesMax)})`,
     min: 65_536,
     // An entry of the log must fit in one message between nodes.
     max: 4_000_000,

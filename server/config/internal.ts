@@ -8,3 +8,4 @@
 export { fieldOf, SettingReader } from "./config_sources.ts";
 export { isUnspecified, urlOfAddress } from "./listen_address.ts";
 export { ROOT_TOKEN } from "./root_token.ts";
+export { parseSize } from "./size_units.ts";

@@ -2,6 +2,7 @@
 
 import { DEFAULT_RETENTION_POLICY as DEFAULTS, type RetentionPolicy } from "@raftkv/core/kv";
 import { byteSize, duration, integer, type Setting, type SettingReader } from "./config_sources.ts";
+import { formatSize } from "./size_units.ts";
 
 /** The limits of a store. Each is left out unless the operator has set it. */
 export interface MemoryConfig {
@@ -64,7 +65,7 @@ export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number
   }),
   historyBytesMax: byteSize({
     name: "history-bytes-max",
-    meaning: `memory that the history may take (default ${DEFAULTS.bytesMax})`,
+    meaning: `memory that the history may take (default ${formatSize(DEFAULTS.bytesMax)})`,
     min: 1,
     max,
   }),

@@ -48,6 +48,7 @@ export const SECURITY_SETTINGS = {
   secret: {
     name: "secret",
     meaning: "secret that all members share",
+    placeholder: "SECRET",
     expected: `at least ${SECRET_CHARACTERS_MIN} characters`,
     // Other users of the machine can read the arguments of a process.
     isSecret: true,
@@ -63,6 +64,7 @@ export const SECURITY_SETTINGS = {
   tlsCa: filePath("tls-ca", "CA certificates for verifying peers and clients"),
   tlsMode: oneOf<TlsMode>("tls-mode", {
     meaning: "optional, required, or mutual for client certificates (default required)",
+    placeholder: "MODE",
     names: ["optional", "required", "mutual"],
   }),
 } as const;

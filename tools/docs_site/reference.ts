@@ -123,16 +123,18 @@ function flagLine({ name, value, summary }: Flag): string {
 }
 
 function settings(): readonly Part[] {
-  const lines = NODE_SETTINGS.map(({ name, meaning, expected, isSecret }) => {
-    const flag = isSecret ? "" : `\`--${name}\`, `;
+  const lines = NODE_SETTINGS.map(({ name, meaning, placeholder, expected, isSecret }) => {
+    const flag = isSecret ? "" : `\`--${name} ${placeholder}\`, `;
     const [range] = /from \d+ to \d+/.exec(expected) ?? [];
     const text = range === undefined ? meaning : `${meaning}; ${range}`;
     return `- ${flag}\`${variableOf(name)}\`: ${quoted(text)}`;
   });
   return [
     "## Settings",
-    "[Configuration](configuration.md) says how to set these on a node. Times are milliseconds, " +
-    "or a [duration](command-line.md#durations) with units.",
+    "[Configuration](configuration.md) says how to set these on a node. `MS` is a number of " +
+    "milliseconds, or a [duration](command-line.md#durations) with units. A `SIZE` is a number " +
+    "of bytes, or a whole number of `KiB`, `MiB`, `GiB` or `TiB`, as in `64MiB`. The ranges " +
+    "below are in milliseconds and bytes.",
     lines,
   ];
 }

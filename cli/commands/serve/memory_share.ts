@@ -1,8 +1,8 @@
 // The memory of a node that shares its machine with other nodes.
 
+import { parseSize } from "@raftkv/server/config/internal";
 import type { Invocation } from "../../command.ts";
 import { UsageError } from "../../failures.ts";
-import { parseCount } from "../../parse/units.ts";
 
 const VARIABLE = "RAFTKV_MEMORY_SHARE";
 
@@ -14,7 +14,7 @@ export interface FoundMemory {
 }
 
 /**
- * Returns the memory of a node by `--memory-share`, which gives bytes or a fraction of the machine. The
+ * Returns the memory of a node by `--memory-share`, which gives a size or a fraction of the machine. The
  * limit of a container belongs to one node, so a fraction does not divide it.
  *
  * @throws {UsageError} if the value is neither
@@ -27,14 +27,15 @@ export function memoryShareOf(
   const source = flag === undefined ? VARIABLE : "--memory-share";
   const text = flag ?? context.env(VARIABLE);
   if (text === undefined) return limitBytes;
-  if (!text.includes("/")) return parseCount(text, source, { min: 0 });
+  const bytes = parseSize(text);
+  if (bytes !== null) return bytes;
   const [, numerator, denominator] = /^(\d+)\/(\d+)$/.exec(text) ?? [];
   const fraction = Number(numerator) / Number(denominator);
   if (fraction > 0 && fraction <= 1) {
     return Math.min(limitBytes, Math.floor(machineBytes * fraction));
   }
   throw new UsageError(
-    `${source}: Expected a fraction above 0 and at most 1, as in 1/3: "${text}"`,
+    `${source}: Expected a size, as in 512MiB, or a fraction above 0 and at most 1, as in 1/3: "${text}"`,
   );
 }
 

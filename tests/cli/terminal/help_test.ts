@@ -1,5 +1,6 @@
 import { examplesOf, walk } from "../../../cli/command.ts";
 import { assert, assertEquals } from "@std/assert";
+import { NODE_SETTINGS, variableOf } from "@raftkv/server";
 import { COMMAND_NAMES, loadCommands } from "../../../cli/commands.ts";
 import { raftkv } from "../fake_surroundings.ts";
 import { parseCommandLine } from "../parse.ts";
@@ -37,6 +38,33 @@ Deno.test("every command prints its usage and examples for both --help and help 
 Deno.test("the help of a subcommand lists only its own flags", async () => {
   assert((await raftkv(["member", "add", "--help"])).stdout.includes("--learner"));
   assert(!(await raftkv(["member", "list", "--help"])).stdout.includes("--learner"));
+});
+
+Deno.test("the help of serve names the kind of each flag's value, and never shows VALUE", async () => {
+  const { stdout } = await raftkv(["serve", "--help"]);
+  assert(!stdout.includes("VALUE"));
+  for (
+    const flag of [
+      "--advertise URL",
+      "--tls-cert FILE",
+      "--data DIR",
+      "--quota-bytes SIZE",
+      "--heartbeat-ms MS",
+      "--election-timeout-ms-min MS",
+      "--backup-keep N",
+      "--heal on|off",
+    ]
+  ) assert(stdout.includes(`  ${flag} `), flag);
+});
+
+Deno.test("the help of serve points to a page that lists every setting", async () => {
+  const help = (await raftkv(["serve", "--help"])).stdout.replaceAll("\n", " ");
+  const [, path] = /(docs\/[a-z-]+\.md)\S* lists all settings/.exec(help) ?? [];
+  const page = await Deno.readTextFile(path!);
+  for (const { name, placeholder, isSecret } of NODE_SETTINGS) {
+    assert(page.includes(`\`${variableOf(name)}\``), name);
+    assert(isSecret || page.includes(`\`--${name} ${placeholder}\``), name);
+  }
 });
 
 Deno.test("every example in the help parses as a valid command line", async () => {

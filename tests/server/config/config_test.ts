@@ -227,7 +227,8 @@ Deno.test("malformed values are rejected with an error that names the flag, vari
     join: ["", "n1", "http://a,", "http://a/path", "n1=http://a", "http://a:0"],
     replaces: ["", "a b"],
     "heartbeat-ms": ["", "0", "-1", "1.5", "1e3", "0.5ms", "61m", "3600001"],
-    "header-bytes-max": ["16383", "1048577"],
+    "header-bytes-max": ["16383", "1048577", "15KiB", "2MiB"],
+    "snapshot-log-bytes-min": ["0MiB", "1TiB", "1.5MiB", "64MB", "64mib", "64 MiB", "MiB", "-1KiB"],
     "connections-max": ["0", "1000001"],
   };
   for (const [name, values] of Object.entries(wrong)) {
@@ -237,6 +238,30 @@ Deno.test("malformed values are rejected with an error that names the flag, vari
       assertRefused({ file: { [fieldOf(name)]: value } }, `node.json: "${fieldOf(name)}"`);
     }
   }
+});
+
+Deno.test("every size setting accepts a unit in a flag, a variable and the config file", () => {
+  const sizes = NODE_SETTINGS.filter(({ name }) => name.includes("-bytes"));
+  assertEquals(sizes, NODE_SETTINGS.filter(({ placeholder }) => placeholder === "SIZE"));
+  assertEquals(sizes.length, 6);
+  for (const { name } of sizes) {
+    const expected = load({ flags: { [name]: "1048576" } });
+    assertEquals(load({ flags: { [name]: "1MiB" } }), expected, name);
+    assertEquals(load({ env: { [variableOf(name)]: "1024KiB" } }), expected, name);
+    assertEquals(load({ file: { [fieldOf(name)]: "1MiB" } }), expected, name);
+    assertEquals(load({ file: { [fieldOf(name)]: 1_048_576 } }), expected, name);
+  }
+});
+
+Deno.test("the help of a size setting gives its default with a unit, in a form that the setting accepts", () => {
+  const defaults = NODE_SETTINGS.flatMap(({ name, meaning, placeholder }) => {
+    const [, text] = /\(default (\w+)/.exec(meaning) ?? [];
+    return placeholder === "SIZE" && text !== undefined ? [[name, text] as const] : [];
+  });
+  assertEquals(defaults.map(([, text]) => text), ["64MiB", "256MiB", "64KiB", "1536KiB"]);
+  const { historyBytesMax, ...others } = load({ flags: Object.fromEntries(defaults) });
+  assertEquals(others, load({}));
+  assertEquals(historyBytesMax, 2 ** 28);
 });
 
 Deno.test("--listen accepts a host name, a bracketed IPv6 address or a bare port", () => {

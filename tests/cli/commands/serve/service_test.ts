@@ -92,7 +92,7 @@ Deno.test("a config file error quotes the field as written, but never the value 
   assertNotMatch(await errorOf({ secret: "hunter2" }), /hunter2/);
 });
 
-Deno.test("memoryShareOf accepts bytes or a fraction of machine memory, capped at the node's own limit", () => {
+Deno.test("memoryShareOf accepts a size or a fraction of machine memory, capped at the node's own limit", () => {
   const shareOf = (flag?: string, variable?: string, limitBytes = 3_000) => {
     const invocation = { flags: { get: () => flag }, context: { env: () => variable } };
     return memoryShareOf(invocation as unknown as Invocation<never, string>, {
@@ -102,10 +102,14 @@ Deno.test("memoryShareOf accepts bytes or a fraction of machine memory, capped a
   };
   assertEquals(shareOf(), 3_000);
   assertEquals(shareOf("700", "1/3"), 700);
+  assertEquals(shareOf("0"), 0);
+  assertEquals(shareOf("999999999999999"), 999_999_999_999_999);
+  assertEquals(shareOf("2KiB"), 2_048);
+  assertEquals(shareOf(undefined, "3GiB"), 3 * 2 ** 30);
   assertEquals(shareOf("1/1"), 3_000);
   assertEquals(shareOf(undefined, "1/3"), 1_000);
   assertEquals(shareOf(undefined, "1/3", 900), 900);
-  for (const text of ["0/3", "4/3", "1/0", "0/0", "/3", "1/3/3"]) {
+  for (const text of ["0/3", "4/3", "1/0", "0/0", "/3", "1/3/3", "", "1GB", "0.5GiB", "9999TiB"]) {
     assertThrows(() => shareOf(text), Error, `"${text}"`);
   }
 });
