@@ -50,4 +50,4 @@ export async function reportChange(
 
 /** The warning before a plan that takes several transactions. */
 export const NOT_ATOMIC: string =
-  "this is too much for one transaction, so it is not atomic: programs see it arrive in parts";
+  "this is too much for one transaction, so it is not atomic: clients may see it partly applied";

@@ -30,8 +30,8 @@ const USE_MS_MIN = 30_000;
 const WARNINGS = {
   lost: "the history cannot keep this change, so that no rollback can undo it or reach an " +
     "earlier state",
-  shortened: "the history has no room for this change beside its earlier revisions: it loses " +
-    "many of those, and perhaps the change too",
+  shortened: "the history has no room for this change beside its earlier revisions: " +
+    "many of those will be compacted, and perhaps this change too",
 } as const;
 
 /** The check of one command. */
@@ -43,7 +43,7 @@ export class UndoCheck {
   readonly #startedMs = performance.now();
   #fate: HistoryFate = "kept";
   /** The reason why an undo is uncertain. */
-  #doubt = "the cluster does not say whether its history keeps this change";
+  #doubt = "the cluster does not say whether this change stays in its history";
   #watching: Promise<void> | null = null;
   #watchedMs = performance.now();
 
@@ -206,9 +206,9 @@ export class UndoCheck {
   #isCertainAt({ history }: NodeAnswer): boolean {
     if (history === undefined || this.#before?.history === undefined) return false;
     if (this.#before.history.memory.level === "full") {
-      this.#doubt = "the store was full, and may not take the old values back";
+      this.#doubt = "the store was full, so the old values may no longer fit";
     } else if (performance.now() - this.#startedMs + USE_MS_MIN > history.retention.ageMsMax) {
-      this.#doubt = "this change is nearly as old as the history may get";
+      this.#doubt = "this change will soon be old enough to be compacted";
     } else return true;
     return false;
   }

@@ -32,7 +32,11 @@ export const auditCommand: Command = {
       name: "log",
       summary: "Print the audit log",
       ignoresArgument: true,
-      flags: [{ name: "since", value: "WHEN", summary: "print only the lines from then on" }],
+      flags: [{
+        name: "since",
+        value: "WHEN",
+        summary: "print only the lines since this revision or time",
+      }],
       details: [MOMENT_HELP],
       examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
       job: "print",

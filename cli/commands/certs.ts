@@ -21,8 +21,9 @@ export const certsCommand: Command = defineCommand({
     "token (root.token), and NAME.crt and NAME.key for each node and client. HOSTS are the names " +
     "and addresses of a node, separated by commas; localhost is always among them. Without a name, " +
     "the nodes are n1, n2 and n3 on this machine.",
-    "Files that exist are kept, so that the command can add a node later. No node needs ca.key: " +
-    "keep it away from them. --renew keeps the CA; docs/security.md shows how to change it.",
+    "Files that exist are kept, so that the command can add a node later. No node needs ca.key, " +
+    "so do not copy it to the nodes. --renew keeps the CA; docs/security.md shows how to change " +
+    "it.",
   ],
   examples: [
     {

@@ -27,7 +27,7 @@ export const clusterCommand: Command = defineCommand({
   details: [
     "Each node is a process with its own data directory inside DIR. A node that crashes is " +
     "restarted. Ctrl-C stops all nodes; the same command starts them again with their data.",
-    "All nodes take the variables of raftkv serve, such as RAFTKV_ROOT_TOKEN_FILE.",
+    "The environment variables of raftkv serve apply to all nodes, such as RAFTKV_ROOT_TOKEN_FILE.",
   ],
   mistakes: {
     arguments: "cluster starts nodes; raftkv status, health and member work on running ones",

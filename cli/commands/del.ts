@@ -34,12 +34,13 @@ export const delCommand: Command = defineCommand({
     { name: "yes", summary: "do not ask for confirmation" },
   ],
   details: [
-    "Deletes all keys in one transaction. Exits with code 4 if none of them exists. Two keys " +
-    "are not a range, as for etcdctl: if others lie between them, it asks on a terminal.",
-    "If --prefix matches more than a transaction takes (4,096 keys), they are deleted in " +
+    "Deletes all keys in one transaction. Exits with code 4 if none of them exists. Unlike in " +
+    "etcdctl, two keys do not mean a range. If other keys lie between them, the command asks for " +
+    "confirmation on a terminal.",
+    "If --prefix matches more keys than fit in one transaction (4,096), they are deleted in " +
     "batches, which is not atomic, and the command says so.",
-    "With --prefix it prints the rollback that brings the keys back. If the history has no room " +
-    "for them, it says so first, and asks on a terminal.",
+    "With --prefix, it prints a rollback command that restores the keys. If their values do not " +
+    "fit in the history, it warns first, and asks for confirmation on a terminal.",
   ],
   examples: [
     { line: "raftkv del db.host", meaning: "Delete a key" },
@@ -201,7 +202,8 @@ function isTooLarge(error: unknown): boolean {
 }
 
 /** A bound of a batch is UTF-8 of at most 2,048 bytes, and some keys of etcd have none between them. */
-const INSEPARABLE = "Too many of the rest are not UTF-8, or differ only after 2,048 bytes; " +
+const INSEPARABLE =
+  "Too many of the remaining keys are not UTF-8, or differ only after 2,048 bytes; " +
   "delete them through etcd's API, as with etcdctl del --prefix";
 
 async function deleteInBatches(

@@ -23,7 +23,11 @@ export const duCommand: Command = defineCommand({
   usage: "[PREFIX]",
   arity: [0, 1],
   flags: [
-    { name: "sort", value: "ORDER", summary: "size (default), or name to list all of one folder" },
+    {
+      name: "sort",
+      value: "ORDER",
+      summary: "size (default), or name to list all entries of one folder by name",
+    },
     {
       name: "limit",
       value: "N",
@@ -33,8 +37,9 @@ export const duCommand: Command = defineCommand({
     STALE_FLAG,
   ],
   details: [
-    "Folders end at /, and one with a single child is skipped. By size, a folder that has more " +
-    "than half of the total is opened too. With --json, each key or folder is one line of JSON.",
+    "A folder is a key prefix that ends in /. A folder with a single child is shown as that " +
+    "child. When sorted by size, the entries of a subfolder that holds more than half of the " +
+    "total are listed too. With --json, each key or folder is one line of JSON.",
     "MEMORY estimates the part of the quota that keys and values take, without their history.",
     SCAN_HELP,
     DENO_KEY_HELP,

@@ -23,11 +23,11 @@ export const exportCommand: Command = defineCommand({
     summary: "write a Deno KV database to a new file or a server",
   }, DATABASE_FLAG],
   details: [
-    'Each line is {"key": …, "value": …}, as raftkv import reads it. Bytes also have ' +
-    '"encoding", and keys that are attached to a lease have "lease"; import skips the latter. ' +
-    "The export shows one revision.",
-    "With --deno-kv it copies one database to a file that Deno.openKv opens, or to a server of " +
-    "Deno KV, whose token is DENO_KV_ACCESS_TOKEN.",
+    'Each line is {"key": …, "value": …}, as raftkv import reads it. Binary values also have ' +
+    '"encoding", and keys that are attached to a lease have "lease"; import skips those keys. ' +
+    "All keys are read at the same revision.",
+    "With --deno-kv it copies one database to a file that Deno.openKv opens, or to a Deno KV " +
+    "server, using the token in DENO_KV_ACCESS_TOKEN.",
   ],
   examples: [
     { line: "raftkv export > backup.ndjson", meaning: "Export all keys to a file" },

@@ -32,7 +32,8 @@ export const getCommand: Command = defineCommand({
     "Prints KEY = VALUE. A string is shown as it is, or quoted if it has control " +
     "characters. Other values are shown as JSON.",
     "A terminal shows binary values as hexdump -C does, and quotes a string that looks like " +
-    'another value, such as "5". A pipe gets bytes as base64: and their base64 text.',
+    'another value, such as "5". ' +
+    "In a pipe, a binary value is printed in base64, after the prefix base64:.",
     "--raw prints the value alone and unchanged. It adds a newline only on a terminal.",
     DENO_KEY_HELP,
   ],

@@ -16,7 +16,7 @@ import { storeOf, type WriteRefusal } from "./health/views.ts";
 /** Checks every endpoint separately; fails unless all can serve requests. */
 export const healthCommand: Command = defineCommand({
   name: "health",
-  summary: "Check each node, and find trouble before it happens",
+  summary: "Check each node, and warn of problems early",
   flags: [
     {
       name: "fail-on",
@@ -33,10 +33,11 @@ export const healthCommand: Command = defineCommand({
     "Exits with code 1 unless all nodes respond, can serve requests and belong to one store with " +
     "one leader. A cluster with a full disk or memory quota refuses writes, but still serves reads " +
     "and deletes: to fail then too, use --fail-on critical.",
-    "Then lists the findings, each with its remedy: silent members, cut links, versions, clocks, " +
-    "contents, certificates, tokens, quota, memory, disks, slow or pending syncs, members that " +
-    "do not advance, backups and open ports. Findings cover all members, and need a token if the " +
-    "cluster requires one. Without it, --fail-on fails.",
+    "It then lists the problems that it finds, each with a remedy. It checks for unreachable " +
+    "members, broken links between members, versions, clocks, replicas that differ, " +
+    "certificates, tokens, quota, memory, disks, slow or pending disk syncs, stalled members, " +
+    "backups and open ports. Findings cover all members, and need a token if the cluster " +
+    "requires one. Without that token, --fail-on makes the command fail.",
   ],
   examples: [
     {

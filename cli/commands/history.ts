@@ -27,14 +27,14 @@ export const historyCommand: Command = defineCommand({
   arity: [1, 1],
   flags: [
     { name: "limit", value: "N", summary: "show at most N changes (default: all)" },
-    { name: "since", value: "WHEN", summary: "show only the changes from then on" },
+    { name: "since", value: "WHEN", summary: "show only the changes since this revision or time" },
     AT_FLAG,
     STALE_FLAG,
   ],
   details: [
-    "Prints a line for each write and deletion, newest first, with its time and revision. The " +
-    "history has the last hour by default, and the value from before it. Exits with code 4 if " +
-    "it has nothing of the key.",
+    "Prints a line for each write and deletion, newest first, with its time and revision. By " +
+    "default the history covers the last hour, plus the value that the key had before that. " +
+    "Exits with code 4 if the history has no version of the key.",
     MOMENT_HELP,
     DENO_KEY_HELP,
   ],

@@ -35,7 +35,10 @@ export const importCommand: Command = defineCommand({
       summary: "show the first keys, what they would replace, and what would stop the import",
     },
     { name: "skip", value: "N", summary: "skip the first N keys" },
-    { name: "yes", summary: "do not ask if the history cannot keep the replaced values" },
+    {
+      name: "yes",
+      summary: "do not ask for confirmation if the replaced values do not fit in the history",
+    },
     DATABASE_FLAG,
     ...ETCD_FLAGS,
   ],
@@ -44,8 +47,8 @@ export const importCommand: Command = defineCommand({
     ".properties files, and a JSON object or YAML mapping whose names are the keys. Text must be " +
     "UTF-8, or UTF-16 with a byte-order mark. " +
     "docs/guides/import-export.md shows how to move from each store.",
-    "It also reads the SQLite file of Deno.openKv, and the URL of a Deno KV server, whose token " +
-    "is DENO_KV_ACCESS_TOKEN. Their keys go into the database that --database names.",
+    "It also reads the SQLite file of Deno.openKv, or a Deno KV server at a URL, using the token " +
+    "in DENO_KV_ACCESS_TOKEN. Their keys go into the database that --database names.",
     "From the URL of a running etcd it copies all keys of one revision, with their leases. The " +
     "revisions of the cluster then continue above those of etcd, and its history is compacted.",
     `If the format is not detected, specify it with --format: ${FORMAT_NAMES.join(", ")}.`,
@@ -54,8 +57,9 @@ export const importCommand: Command = defineCommand({
     "may be: the error counts them. Continue with --skip, or run the whole import again.",
     "Keys of a file that had a lease are not imported, because nothing would delete them. " +
     "The same is true of the holders of locks and elections.",
-    "If the history has no room for the import, so that no rollback could undo it, the command " +
-    "says so. On a terminal it measures a text file first, and asks.",
+    "The command warns if the import does not fit in the history, because no rollback could then " +
+    "undo it. On a terminal it checks a text file for this before it writes, and asks for " +
+    "confirmation.",
   ],
   examples: [
     { line: "raftkv import backup.ndjson", meaning: "Import a file" },

@@ -63,7 +63,9 @@ export const leaseCommand: Command = {
       summary: "List all leases, with their times and keys",
       ignoresArgument: true,
       flags: [{ name: "long", summary: "print times and keys even if the output is piped" }],
-      details: ["A pipe gets the ids alone, unless --long or --json is given."],
+      details: [
+        "If the output is piped, only the ids are printed, unless --long or --json is given.",
+      ],
       job: "print",
       run: list,
     }),

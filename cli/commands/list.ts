@@ -25,7 +25,7 @@ export const listCommand: Command = defineCommand({
   details: [
     "Keys are sorted by their bytes. With --json, each key is one line of JSON that includes " +
     "its revisions. On a terminal, long values are truncated; get, --json and pipes show them in full.",
-    "The list shows one revision, however long it takes to read.",
+    "All keys are read at the same revision, however long the list takes.",
     DENO_KEY_HELP,
   ],
   examples: [

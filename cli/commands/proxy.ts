@@ -14,8 +14,8 @@ export const proxyCommand: Command = defineCommand({
   details: [
     `Run it next to a program that opens http://${LISTEN_DEFAULT}, or /deno/NAME below it. When a ` +
     "node fails, the proxy retries on another node, and each write is applied once.",
-    "It passes the token of the program on, and has none of its own. Its --timeout is 30s by " +
-    "default. After that time the program retries, unless a write may have been applied: then " +
+    "The proxy forwards the program's token, and has no token of its own. Its --timeout is 30s " +
+    "by default. After that time the program retries, unless a write may have been applied: then " +
     "it gets an error.",
   ],
   examples: [

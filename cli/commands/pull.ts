@@ -16,7 +16,7 @@ export const pullCommand: Command = defineCommand({
       summary: "with --watch, wait until changes have paused for this long (default 500ms)",
     },
     { name: "dry-run", summary: "show the plan; change no file, and run no command" },
-    { name: "raw", summary: "write texts as they are, also into .json files" },
+    { name: "raw", summary: "write strings without JSON quotes, even into .json files" },
     { name: "delete", summary: "also delete the files that have no key" },
     { name: "max-delete", value: "N", summary: "refuse a plan that deletes more than N files" },
     {
@@ -26,18 +26,20 @@ export const pullCommand: Command = defineCommand({
     },
   ],
   details: [
-    "The inverse of raftkv sync: each key is one file, named by its rest after PREFIX. A .json " +
-    "file gets the value as JSON, and any other gets it exactly. The changed files of one revision " +
-    "are staged and then renamed. An existing file keeps its mode, and an equal one is not touched.",
+    "The inverse of raftkv sync: each key is one file, named by the part of the key after " +
+    "PREFIX. A .json file gets the value as JSON, and any other file gets the value unchanged. " +
+    "The changed files of one revision are staged and then renamed. An existing file keeps its " +
+    "mode, and a file that is up to date is not touched.",
     "COMMAND runs after a change, without a shell. Until it succeeds, a hidden file in FOLDER " +
-    "makes every pull run it again. --watch repeats it after a second, and then ever more rarely, " +
-    "down to once a minute.",
+    "makes every pull run it again. With --watch, a failed COMMAND is retried after a second, " +
+    "and the pause doubles up to a minute.",
     "A key is skipped if it would write outside FOLDER, through a link, or into a hidden path. The " +
     "other files are still written. Without --watch, the exit code is then 1, as it is if COMMAND " +
     "fails.",
-    "--delete removes only regular files that are neither hidden nor excluded, and none if PREFIX " +
-    "has no keys. It spares the token and the certificates in use. PREFIX must end in /, : or a " +
-    "full stop, and FOLDER must not be /. docs/guides/any-language.md shows the whole way.",
+    "--delete removes only regular files that are neither hidden nor excluded, and none if " +
+    "PREFIX has no keys. It never deletes the token and certificate files that the command uses. " +
+    "PREFIX must end in /, : or a full stop, and FOLDER must not be /. " +
+    "docs/guides/any-language.md has a complete example.",
   ],
   examples: [
     { line: "raftkv pull shop/ settings/", meaning: "Write the files once" },

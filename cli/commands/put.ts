@@ -22,7 +22,10 @@ export const putCommand: Command = defineCommand({
   arity: [1, 2],
   flags: [
     { name: "value-json", summary: "parse VALUE as JSON" },
-    { name: "value-deno", summary: "parse VALUE as get shows a value of Deno KV" },
+    {
+      name: "value-deno",
+      summary: "parse VALUE as a Deno KV value, in the notation that get prints",
+    },
     { name: "file", value: "FILE", summary: "store the content of FILE instead of VALUE" },
     {
       name: "ttl",
@@ -93,7 +96,8 @@ function slipIn(
   }
   // Consul and curl read the file.
   if (!given.startsWith("@")) return null;
-  return "the value is the text with its @; to store a file, use raftkv put KEY --file FILE";
+  return "the value was stored literally, including its @; " +
+    "to store a file, use raftkv put KEY --file FILE";
 }
 
 async function optionsOf(

@@ -6,14 +6,14 @@ import { type Command, defineCommand } from "../command.ts";
 const views = () => import("./queue/views.ts");
 const changes = () => import("./queue/changes.ts");
 
-const ALL = { name: "all", summary: "take all failed messages, instead of those with the ids" };
+const ALL = { name: "all", summary: "select all failed messages, instead of giving ids" };
 
 /** Shows queues, and retries or discards failed messages. */
 export const queueCommand: Command = {
   name: "queue",
   summary: "Show queues; retry or discard failed messages",
   details: [
-    "Each database of Deno KV has one queue, which goes by the name of the database. A message " +
+    "Each database of Deno KV has one queue, which has the name of the database. A message " +
     "whose last attempt has failed is kept for seven days.",
   ],
   subcommands: [
@@ -29,7 +29,11 @@ export const queueCommand: Command = {
       summary: "Show the oldest waiting message, and the failed ones with their errors",
       usage: "DATABASE",
       arity: [1, 1],
-      flags: [{ name: "limit", value: "N", summary: "the most failed messages; 20 by default" }],
+      flags: [{
+        name: "limit",
+        value: "N",
+        summary: "show at most N failed messages (default 20)",
+      }],
       examples: [{ line: "raftkv queue show default", meaning: "See why messages have failed" }],
       job: "print",
       run: async (invocation, database) => await (await views()).show(invocation, database),
@@ -41,7 +45,7 @@ export const queueCommand: Command = {
       arity: [1, Infinity],
       flags: [ALL],
       details: [
-        "Each message gets all its attempts again. --all leaves those that fail after the " +
+        "Each message gets all its attempts again. --all skips messages that fail after the " +
         "command has started. Exits with code 4, and changes nothing, if an id is unknown.",
       ],
       examples: [{
@@ -55,10 +59,10 @@ export const queueCommand: Command = {
       summary: "Delete failed messages",
       usage: "DATABASE [ID…]",
       arity: [1, Infinity],
-      flags: [ALL, { name: "yes", summary: "do not ask" }],
+      flags: [ALL, { name: "yes", summary: "do not ask for confirmation" }],
       details: [
-        "Asks first. --all leaves the messages that fail after the command has counted them. " +
-        "Exits with code 4, and changes nothing, if an id is unknown.",
+        "Asks for confirmation first. --all skips messages that fail after the command has " +
+        "counted them. Exits with code 4, and changes nothing, if an id is unknown.",
       ],
       examples: [{
         line: "raftkv queue discard default mjn3k2xq-4f-1a2",

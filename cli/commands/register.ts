@@ -24,7 +24,11 @@ export const registerCommand: Command = defineCommand({
   arity: [2, Infinity],
   flags: [
     { name: "value-json", summary: "parse VALUE as JSON" },
-    { name: "ttl", value: "TIME", summary: "time until the key goes after a crash (default 10s)" },
+    {
+      name: "ttl",
+      value: "TIME",
+      summary: "time until the key expires after a crash (default 10s)",
+    },
     {
       name: "check",
       value: "URL",
@@ -34,15 +38,15 @@ export const registerCommand: Command = defineCommand({
   details: [
     "Writes the key, runs PROGRAM, and deletes the key when PROGRAM ends. Signals go to " +
     "PROGRAM, and the exit code is that of PROGRAM. Without PROGRAM, the key stays until Ctrl-C.",
-    "At SIGTERM and SIGQUIT the key is deleted first. It returns if PROGRAM still runs ten " +
-    "seconds after SIGQUIT.",
+    "At SIGTERM and SIGQUIT the key is deleted first. The key is written again if PROGRAM still " +
+    "runs ten seconds after SIGQUIT.",
     "--check tries its URL every second. The key is written after a status of 2xx, or an " +
     "accepted connection for tcp://HOST:PORT. It is deleted after three failures in a row.",
-    "The key is written again after its deletion, the end of its lease or a restore. A key that " +
-    "somebody else has created is left alone, with a note, until it is gone.",
+    "The key is also written again if someone deletes it, its lease ends or the store is " +
+    "restored. A key that somebody else has created is left alone, with a note, until it is gone.",
     "An outage never stops PROGRAM, and delays its start by --timeout at most. If a node refuses " +
-    "the key within that time, as for a wrong token, the command fails, and starts nothing. The " +
-    "token must be able to read and write KEY.",
+    "the key within that time, for example because of a wrong token, the command fails, and " +
+    "starts nothing. The token must be able to read and write KEY.",
   ],
   examples: [
     {

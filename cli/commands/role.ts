@@ -26,8 +26,16 @@ export const roleCommand: Command = {
       flags: [
         { name: "read", value: "PREFIX", summary: "allow reading keys with this prefix" },
         { name: "write", value: "PREFIX", summary: "allow writing keys with this prefix" },
-        { name: "readwrite", value: "PREFIX", summary: "allow both" },
-        { name: "namespace", value: "NAME", summary: "allow both in all of this namespace" },
+        {
+          name: "readwrite",
+          value: "PREFIX",
+          summary: "allow reading and writing keys with this prefix",
+        },
+        {
+          name: "namespace",
+          value: "NAME",
+          summary: "allow reading and writing everything in this namespace",
+        },
         { name: "right", value: "RIGHT", summary: `one of ${RIGHTS.join(", ")}` },
       ],
       details: [

@@ -14,7 +14,8 @@ export const rollbackCommand: Command = defineCommand({
     {
       name: "until",
       value: "WHEN",
-      summary: "undo only the changes up to then, and keep later ones (default: now)",
+      summary:
+        "undo only the changes up to this revision or time, and keep later ones (default: now)",
     },
     {
       name: "from",
@@ -22,7 +23,7 @@ export const rollbackCommand: Command = defineCommand({
       summary: "take the keys from a backup, or from a directory of scheduled backups",
     },
     { name: "store", value: "ID", summary: "with --from DIR: read the backups of this store" },
-    { name: "all", summary: "roll back all keys, in place of PREFIX" },
+    { name: "all", summary: "roll back all keys, instead of a PREFIX" },
     {
       name: "include-leased",
       summary: "also delete and overwrite keys that have a lease or TTL now, and may be locks",
@@ -31,15 +32,17 @@ export const rollbackCommand: Command = defineCommand({
     { name: "yes", summary: "do not ask for confirmation" },
   ],
   details: [
-    "Shows what it would change, and asks. It then restores deleted and changed keys with their " +
-    "exact values, and deletes keys that were created since. These are new revisions, which " +
-    "watches see and another rollback can undo. It is not atomic: a transaction takes up to 128 keys.",
+    "Shows what it would change, and asks for confirmation. It then restores deleted and changed " +
+    "keys with their exact values, and deletes keys that were created since. These are new " +
+    "revisions, which watches see and another rollback can undo. It is not atomic: a transaction " +
+    "takes up to 128 keys.",
     "It skips and lists keys that change meanwhile, locks and elections, keys that a lease " +
     "holds now, keys whose lease has ended, and keys or values that are too large for a " +
     "transaction. If it is interrupted, " +
     "resume it with the command that it has printed. --timeout is for each request, and 30s by default.",
     "It also skips a key whose lease the token may not use, and then exits with code 1.",
-    "If the history has no room for the values that it replaces, it warns first and prints no undo.",
+    "If the values that it replaces do not fit in the history, it warns first, and prints no " +
+    "command to undo the rollback.",
     MOMENT_HELP,
   ],
   examples: [

@@ -39,10 +39,10 @@ export const runCommand: Command = defineCommand({
   usage: "PREFIX -- PROGRAM ARGUMENTS",
   arity: [2, Infinity],
   details: [
-    "Reads PREFIX once, at one revision, and starts PROGRAM without a shell. Each key is a " +
-    "variable, named by its rest after PREFIX. A variable that is already set wins. A key that " +
-    "sets no variable, such as one that is null, is named in a note. The command fails if all " +
-    "keys are skipped because PREFIX lacks its last slash.",
+    "Reads PREFIX once, at one revision, and starts PROGRAM without a shell. Each key becomes an " +
+    "environment variable, named by the part of the key after PREFIX. A variable that is already " +
+    "set keeps its value. A note lists the keys that are skipped, such as those whose value is " +
+    "null. The command fails if all keys are skipped because PREFIX lacks its last slash.",
     "Whoever may write PREFIX controls PROGRAM, through variables such as LD_PRELOAD. The " +
     "variables with the token or the client certificate of raftkv are not passed on.",
     "Signals go to PROGRAM, and the exit code is that of PROGRAM. If no node " +

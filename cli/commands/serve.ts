@@ -20,10 +20,10 @@ export const serveCommand: Command = defineCommand({
     "Without --cluster and --join, a new node forms a single-node cluster. A node that was started " +
     "before continues with the data and the members in its directory; start it with the same " +
     "command again.",
-    "--join adds a new node to a running cluster, through any member that you name. The " +
-    "cluster gives it an id, and it becomes a voter when it has caught up. With --replaces, it " +
-    "takes the place of a member. A node that lost its data directory is a new node, too: it " +
-    "must replace the old one. With --heal on, it does so by itself and keeps its name.",
+    "--join adds a new node to a running cluster, through any member that you name. The cluster " +
+    "gives it an id, and it becomes a voter when it has caught up. With --replaces, it takes the " +
+    "place of a member. A node that lost its data directory counts as a new node, and must " +
+    "replace the member that it was. With --heal on, it does so automatically and keeps its name.",
     "Each setting comes from its flag, from an environment variable such as " +
     "RAFTKV_HEARTBEAT_MS, or from the --config file (heartbeatMs), in this order. " +
     "docs/reference.md#settings lists all settings with their variables and ranges, and " +
@@ -31,8 +31,8 @@ export const serveCommand: Command = defineCommand({
     "A SIZE is a number of bytes, or a whole number of KiB, MiB, GiB or TiB, as in 64MiB. " +
     "MS is a number of milliseconds, or a duration with units, as in 90s or 1h30m.",
     "The cluster needs a secret if other machines can connect. Set it in RAFTKV_SECRET, in the " +
-    "file, or with --secret-file. It has no flag, because other users can read the arguments " +
-    "of a process.",
+    "--config file, or with --secret-file. The secret itself cannot be a flag, because other " +
+    "users can read the arguments of a process.",
   ],
   examples: [
     {
@@ -137,7 +137,7 @@ async function serveFlags() {
     })),
     {
       name: "supervised",
-      summary: "stop when standard input ends, and ignore Ctrl-C; for a supervisor",
+      summary: "stop when standard input ends, and ignore Ctrl-C; for use by a parent process",
     },
     {
       name: "memory-share",
@@ -148,13 +148,15 @@ async function serveFlags() {
     {
       name: "stay",
       summary:
-        "after exit codes 2 and 5 to 8, wait to be stopped; for container engines that always restart",
+        "instead of exiting with code 2 or 5 to 8, wait to be stopped; this avoids a restart " +
+        "loop in containers",
     },
     {
       name: "pause",
       value: "on|off",
       summary:
-        "on: do not start a node, and wait to be stopped, to repair a container's data (default: RAFTKV_PAUSE)",
+        "on: wait without starting the node, so that you can repair a container's data (default: " +
+        "RAFTKV_PAUSE)",
     },
   ] as const satisfies readonly Flag[];
 }

@@ -21,8 +21,8 @@ export const snapshotCommand: Command = {
       details: [
         "The cluster keeps serving requests meanwhile. The file appears only when it is complete, " +
         "and only its owner can read it.",
-        "With - as FILE, or with a pipe or a device, the backup is streamed and the report goes to " +
-        "standard error. The backup is whole only if the exit code is 0.",
+        "With - as FILE, or with a pipe or a device, the backup is streamed and the report goes " +
+        "to standard error. The backup is complete only if the exit code is 0.",
         "A backup with --stale may lack acknowledged writes. The file is marked, and inspect and " +
         "restore say so.",
         "A backup of a newer release is kept if its checksum is right. A note says what was not checked.",
@@ -43,10 +43,10 @@ export const snapshotCommand: Command = {
       arity: [0, 1],
       flags: [
         { name: "store", value: "ID", summary: "list only the backups of this store" },
-        { name: "latest", summary: "print only the path of the latest sound backup" },
+        { name: "latest", summary: "print only the path of the latest intact backup" },
       ],
       details: [
-        "--latest skips and reports damaged files. If DIR has the backups of several stores, it " +
+        "--latest skips and reports corrupt files. If DIR has the backups of several stores, it " +
         "names them and fails: choose one with --store. DIR defaults to RAFTKV_BACKUP_DIR.",
       ],
       examples: [{
@@ -63,13 +63,13 @@ export const snapshotCommand: Command = {
       usage: "[DIR]",
       arity: [0, 1],
       flags: [
-        { name: "store", value: "ID", summary: "the store, as snapshot list and health name it" },
+        { name: "store", value: "ID", summary: "store id, as shown by snapshot list or health" },
         { name: "force", summary: "delete them even if no later backup is in DIR" },
         { name: "yes", summary: "do not ask for confirmation" },
       ],
       details: [
-        "A node deletes only the backups of its own store. Run this on each machine that has others. " +
-        "DIR defaults to RAFTKV_BACKUP_DIR.",
+        "A node deletes only the backups of its own store. Run this on each machine that has " +
+        "backups of an earlier store. DIR defaults to RAFTKV_BACKUP_DIR.",
       ],
       examples: [{
         line: "raftkv snapshot remove /var/lib/raftkv-backups --store 5e1f09c3a7d24b68",
@@ -101,7 +101,11 @@ export const snapshotCommand: Command = {
         { name: "data", value: "DIR", summary: "data directory to create; must be empty or new" },
         { name: "id", value: "ID", summary: "id of this member in the new cluster" },
         { name: "cluster", value: "LIST", summary: "all members, as in n1=http://10.0.0.1:8001" },
-        { name: "cluster-name", value: "NAME", summary: "any name, the same for all members" },
+        {
+          name: "cluster-name",
+          value: "NAME",
+          summary: "a name of your choice for the new cluster; use the same one for all members",
+        },
         { name: "token", value: "NAME", summary: "same as --cluster-name" },
         { name: "bump-revision", value: "N", summary: "skip N revisions (default 1000000000)" },
       ],

@@ -126,7 +126,8 @@ function wayBackLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer):
   if (clusterVersion === undefined || leaderId === null) return [];
   if (clusterVersion >= VERSION_UNPOSTPONED_MIN) return [];
   return nodes.filter(({ id }) => nameOf(id) !== id).map(({ id }) =>
-    `${id} has healed: a release without --heal starts it only without --id and RAFTKV_ID`
+    `${id} rejoined under a new id: before you downgrade it to a release without --heal, ` +
+    `remove --id and RAFTKV_ID`
   );
 }
 

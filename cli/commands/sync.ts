@@ -24,18 +24,19 @@ export const syncCommand: Command = defineCommand({
   ],
   details: [
     "A file is read as raftkv import reads it. In a folder each file is one key, named by its " +
-    "path in the folder. A .json file is stored as JSON, and any other exactly, as text or bytes. " +
-    "Hidden files are left out, and their keys are not deleted. A link must stay within the folder.",
-    "Prints + for a new key, - for a key to delete, and both for a changed value. On a terminal it " +
-    "then asks. A script needs --yes only to delete. It writes only what differs, and never " +
-    "touches locks or keys with a lease.",
-    "Up to 128 changes of 1.5 MiB together are one transaction. A larger plan is not atomic, and " +
-    "deletes last. A source with any error changes nothing.",
-    "Exit code 0 means that the prefix was equal to the source at one revision, apart from the " +
-    "keys that it skips, and other keys without --delete. If another writer prevents that, " +
-    "it fails.",
+    "path in the folder. A .json file is stored as JSON, and any other file unchanged, as text " +
+    "or bytes. Hidden files are left out, and their keys are not deleted. A link must stay " +
+    "within the folder.",
+    "Prints + for a new key, - for a key to delete, and both for a changed value. On a terminal " +
+    "it then asks for confirmation. A script needs --yes only to delete. It writes only what " +
+    "differs, and never touches locks or keys with a lease.",
+    "A plan of up to 128 changes and 1.5 MiB in total is applied in one transaction. A larger " +
+    "plan is not atomic, and deletes last. A source with any error changes nothing.",
+    "Exit code 0 means that the prefix matched the source at some revision. Skipped keys are not " +
+    "compared, and extra keys count only with --delete. The command fails if another writer " +
+    "prevents a match.",
     "With --delete, PREFIX must end in /, : or a full stop, and the source must not be empty. " +
-    "docs/guides/configuration-from-git.md shows the whole way.",
+    "docs/guides/configuration-from-git.md has a complete example.",
   ],
   examples: [
     { line: "raftkv sync config/ shop/ --dry-run", meaning: "Show what would change" },

@@ -53,9 +53,9 @@ export const tokenCommand: Command = {
         },
       ],
       details: [
-        "Creates a token without a secret. A client has it if it sends no other token, and its " +
-        "certificate has this common name and is signed by the node's --tls-ca. " +
-        "raftkv token revoke NAME takes the roles away.",
+        "Creates a token without a secret. A client gets the roles of this token if it sends no " +
+        "other token, and its certificate has this common name and is signed by the node's " +
+        "--tls-ca. raftkv token revoke NAME takes the roles away.",
       ],
       examples: [{
         line: "raftkv token bind kube-apiserver --role root",

@@ -16,11 +16,12 @@ export const topCommand: Command = defineCommand({
   summary: "Show requests, connections and watches by client",
   details: [
     "Asks the endpoints and all members that they name, and adds up their counts. With --node it " +
-    "asks only that node. It works without a leader, and needs the right tokens if the cluster " +
-    "requires a token. It names the nodes that give no counts, and fails only if none gives any.",
+    "asks only that node. It works without a leader. If the cluster requires a token, yours " +
+    "needs the right called tokens. It lists the nodes that report no counts, and fails only if " +
+    "no node reports any.",
     "A client is a token, a certificate without roles, or else an address. Its rate covers the " +
-    "last five to ten seconds, and includes refused requests. Each node names its first 50 " +
-    "clients by each figure, and sums up the others.",
+    "last five to ten seconds, and includes refused requests. Each node reports its top 50 " +
+    "clients for each column, and one total for all others.",
   ],
   examples: [
     { line: "raftkv top", meaning: "Find the program that keeps the cluster busy" },

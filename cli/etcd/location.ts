@@ -14,7 +14,7 @@ export const ETCD_FLAGS = [
   },
   { name: "etcd-cacert", value: "FILE", summary: "CA certificate of etcd" },
   { name: "etcd-cert", value: "FILE", summary: "client certificate for etcd" },
-  { name: "etcd-key", value: "FILE", summary: "its private key" },
+  { name: "etcd-key", value: "FILE", summary: "private key of the client certificate for etcd" },
 ] as const satisfies readonly Flag[];
 
 /** The name of one of those flags. */

@@ -22,7 +22,11 @@ const FLAGS = [
     value: "FILE",
     summary: "client certificate (default: RAFTKV_CLIENT_CERT)",
   },
-  { name: "client-key", value: "FILE", summary: "its private key (default: RAFTKV_CLIENT_KEY)" },
+  {
+    name: "client-key",
+    value: "FILE",
+    summary: "private key of the client certificate (default: RAFTKV_CLIENT_KEY)",
+  },
   { name: "json", summary: "print JSON, even for errors" },
   { name: "help", summary: "show this help" },
 ] as const satisfies readonly Flag[];

@@ -27,13 +27,22 @@ export const PREFIX_ONLY =
 /** The habits. A line takes them in this order, each under the command that it has by then. */
 export const HABITS: readonly Habit[] = [
   { typed: "alarm list", means: "health" },
-  { typed: "alarm", answer: "an alarm ends with its cause; raftkv health shows the remedy" },
+  {
+    typed: "alarm",
+    answer: "alarms clear automatically once their cause is fixed; raftkv health shows the remedy",
+  },
   { typed: "check", answer: "raftkv health checks a cluster, and puts no load on it" },
   { typed: "compaction", means: "compact" },
   { typed: "compact --physical", means: "" },
   { typed: "completion powershell", answer: "raftkv completion has bash, zsh and fish" },
-  { typed: "completion --no-descriptions", answer: "leave it out; each script has one form" },
-  { typed: "defrag", answer: "nothing needs it; raftkv compact WHEN frees the history" },
+  {
+    typed: "completion --no-descriptions",
+    answer: "leave it out; the completion scripts have no variants",
+  },
+  {
+    typed: "defrag",
+    answer: "the store needs no defragmentation; raftkv compact WHEN frees the history",
+  },
   {
     typed: "make-mirror",
     answer: "copy keys with raftkv export PREFIX | raftkv import - --node URL",
@@ -46,7 +55,7 @@ export const HABITS: readonly Habit[] = [
     answer: "use raftkv status or raftkv health; nodes compare their hashes themselves",
   },
   { typed: "status --cluster", means: "" },
-  { typed: "health --cluster", answer: "raftkv health --strict fails if any member has trouble" },
+  { typed: "health --cluster", answer: "raftkv health --strict fails if any member has a problem" },
 
   { typed: "get --prefix", means: "list" },
   { typed: "list --count-only", means: "count" },

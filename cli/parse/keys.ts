@@ -30,7 +30,9 @@ export interface KeyUse {
  */
 export async function keyIn(client: Kv, argument: string, use: KeyUse = {}): Promise<string> {
   const key = await denoKeyIn(client, argument, use);
-  if (key?.parts.length === 0) throw new UsageError("Cannot use the key: It has no parts");
+  if (key?.parts.length === 0) {
+    throw new UsageError("Cannot use the key: A Deno KV key needs at least one part");
+  }
   return key === null ? argument : storedKeyOf(key);
 }
 

@@ -59,7 +59,7 @@ export function readFolder(path: string, isExcluded: (name: string) => boolean):
       if (reader.hasOneVersion()) throw error;
     }
   }
-  throw unreadable(path, "It keeps switching to new versions");
+  throw unreadable(path, "A link keeps switching the folder to new versions during the read");
 }
 
 /** Returns `a/`, `a/b/` and `a/b/c` for `a/b/c`. */

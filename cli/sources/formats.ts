@@ -66,7 +66,8 @@ const INI_LINES_MAX = 1_000;
 /** Only its name tells a `.properties` file from a `.env` file, and a pipe has none. */
 function javaWarning(text: string): string | undefined {
   if (!/\\(?:[:=]|u[\da-fA-F]{4})/.test(text)) return undefined;
-  return "escapes such as \\: and \\u00e9 stay as they are; for a file of Java, add --format properties";
+  return "escapes such as \\: and \\u00e9 stay as they are; " +
+    "for a Java properties file, add --format properties";
 }
 
 const YAML = /^\s*(?:#[^\n]*\n\s*)*(?:---|%YAML|- |["']?[\w./-]+["']?:(?:\s|$))/;

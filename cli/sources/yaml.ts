@@ -81,7 +81,9 @@ class Converter {
       const target = this.#anchors.get(node.source) ??
         this.#refuse(node, "The alias has no anchor; put a text that begins with * in quotes");
       this.#aliasRoom -= target.json.length;
-      return this.#aliasRoom < 0 ? this.#refuse(node, "The aliases expand too far") : target;
+      return this.#aliasRoom < 0
+        ? this.#refuse(node, "The aliases expand to too much data")
+        : target;
     }
     if (node.tag !== undefined && !JSON_TAG.test(node.tag)) {
       this.#refuse(node, "JSON has no type for this tag");
@@ -110,7 +112,9 @@ class Converter {
     const own = new Map<string, { json: string; line: number }>();
     const merged: Members[] = [];
     for (const { key, value } of items) {
-      if (!isScalar(key)) this.#refuse(key, "A name is not a text; put a template's {{ in quotes");
+      if (!isScalar(key)) {
+        this.#refuse(key, "A mapping key is not a scalar; put a template's {{ in quotes");
+      }
       const name = key.source;
       if (key.anchor !== undefined) this.convert(key);
       if (name === "<<" && key.type === "PLAIN") {

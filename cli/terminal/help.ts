@@ -30,7 +30,7 @@ export async function describeProgram(width: number = COLUMNS): Promise<string> 
 
 const EXIT_CODES: readonly string[] = [
   "success",
-  "failed without effect, except for the steps that it names as done",
+  "failed; nothing changed, except for any steps that the error reports as done",
   "wrong usage or configuration",
   "outcome unknown: a write may have been applied",
   "no such key, lease, member, role or token",

@@ -80,7 +80,8 @@ export function duration(options: Parameters<typeof integer>[0]): Setting<number
   return {
     ...plain,
     placeholder: "MS",
-    expected: `${plain.expected}, or so many milliseconds with units, as in 500ms, 90s or 1h30m`,
+    expected: `${plain.expected} (milliseconds), or a duration in that range with units, ` +
+      "as in 500ms, 90s or 1h30m",
     parse: (text) => plain.parse(`${parseDuration(text) ?? text}`),
   };
 }
@@ -141,7 +142,8 @@ export function byteSize(options: Parameters<typeof integer>[0]): Setting<number
   return {
     ...plain,
     placeholder: "SIZE",
-    expected: `${plain.expected}, or such a size in KiB, MiB, GiB or TiB`,
+    expected:
+      `${plain.expected} (bytes), or a size in that range with the unit KiB, MiB, GiB or TiB`,
     parse: (text) => plain.parse(`${parseSize(text) ?? text}`),
   };
 }

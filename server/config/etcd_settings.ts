@@ -32,13 +32,13 @@ export const ETCD_SETTINGS = {
   etcdTxnOpsMax: integer({
     name: "etcd-txn-ops-max",
     meaning:
-      `most operations in a branch of etcd's transactions (default ${ETCD_DEFAULTS.etcdTxnOpsMax})`,
+      `maximum operations in a branch of an etcd transaction (default ${ETCD_DEFAULTS.etcdTxnOpsMax})`,
     min: 1,
     max: ETCD_LIMITS.operationsMax,
   }),
   etcdRequestBytesMax: byteSize({
     name: "etcd-request-bytes-max",
-    meaning: "largest request of etcd's API " +
+    meaning: "maximum size of a request to the etcd API " +
       `(default ${formatSize(ETCD_DEFAULTS.etcdRequestBytesMax)})`,
     min: 65_536,
     // An entry of the log must fit in one message between nodes.
@@ -46,10 +46,11 @@ export const ETCD_SETTINGS = {
   }),
   etcdOpenMemberList: onOrOff(
     "etcd-open-member-list",
-    "on to give etcd's clients the members without a token (default off)",
+    "on: let etcd clients list the members without a token (default off)",
   ),
   etcdUnaskedProgress: onOrOff(
     "etcd-unasked-progress",
-    "on to send progress responses to all quiet watches of etcd (default off)",
+    "on: send progress notifications to idle etcd watches even if they did not ask for them " +
+      "(default off)",
   ),
 } as const;

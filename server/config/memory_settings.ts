@@ -41,13 +41,14 @@ const max = 9_000_000_000_000;
 export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number>>> = {
   memoryBytes: byteSize({
     name: "memory-bytes",
-    meaning: "memory that this node may use (default: that of its cgroup or machine)",
+    meaning: "memory that this node may use (default: its cgroup's limit, or the machine's memory)",
     min: 1_048_576,
     max,
   }),
   quotaBytes: byteSize({
     name: "quota-bytes",
-    meaning: "size at which the store refuses to grow (default: by memory and heap)",
+    meaning:
+      "size at which the store refuses to grow (default: derived from the memory and heap limits)",
     min: 1_048_576,
     max,
   }),
@@ -59,13 +60,13 @@ export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number
   }),
   historyRevisionsMax: integer({
     name: "history-revisions-max",
-    meaning: `revisions that the history keeps (default ${DEFAULTS.revisionsMax})`,
+    meaning: `maximum number of revisions in the history (default ${DEFAULTS.revisionsMax})`,
     min: 1,
     max,
   }),
   historyBytesMax: byteSize({
     name: "history-bytes-max",
-    meaning: `memory that the history may take (default ${formatSize(DEFAULTS.bytesMax)})`,
+    meaning: `maximum memory for the history (default ${formatSize(DEFAULTS.bytesMax)})`,
     min: 1,
     max,
   }),

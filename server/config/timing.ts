@@ -93,6 +93,6 @@ export const TIMING_SETTINGS = {
   ),
   leaseDriftMs: milliseconds(
     "lease-drift-ms",
-    "enables lease reads: largest clock drift within an election timeout",
+    "maximum clock drift during one election timeout; setting it enables lease reads",
   ),
 };

@@ -32,7 +32,8 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /not valid for name|NotValidForName|does not match certificate's altnames|but the URL has/,
-    "its certificate is for other hosts; use one of them in the URL, or renew it with this one",
+    "its certificate is for other hosts; use one of them in the URL, or renew it to include this " +
+    "host",
   ],
   [
     /CaUsedAsEndEntity/,

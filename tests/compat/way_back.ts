@@ -118,7 +118,10 @@ export async function healAndGoBack(main: string, commit: string): Promise<void>
   const { stdout } = await raftkv(["status", "--node", first.url]);
   const knowsHealing = !isBefore(commit, THIRD_RELEASE);
   if (!knowsHealing) {
-    assertStringIncludes(stdout, `${id} has healed: a release without --heal starts it`);
+    assertStringIncludes(
+      stdout,
+      `${id} rejoined under a new id: before you downgrade it to a release without --heal`,
+    );
   }
 
   healed.main = main;

@@ -28,7 +28,7 @@ export function checkNotInProject(path: string, { projectDirectory }: CliContext
   if (!hasData(other)) return;
   throw new UsageError(
     `Cannot choose the data directory "${path}": Only the project's folder has it; ` +
-      `use --data ${other} for that data, or --data ${resolve(path)} to begin anew`,
+      `use --data ${other} for that data, or --data ${resolve(path)} to start empty`,
   );
 }
 

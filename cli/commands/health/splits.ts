@@ -81,8 +81,10 @@ function splitOfStores(sides: readonly Side[]): Split {
   });
   const toStop = intrudersIn(sides).map(({ endpoint }) => endpoint);
   const remedy = toStop.length > 0
-    ? `Stop the node at ${toStop.join(" and at ")}, which has the address of a member of a store ` +
-      "that serves. Keep its data directory: it may hold writes that the others lack."
+    ? `Stop the node at ${
+      toStop.join(" and at ")
+    }, which uses the address of a member of another store ` +
+      "that is serving requests. Keep its data directory: it may hold writes that the others lack."
     : "If the endpoints are wrong, correct them. Otherwise choose one store, stop the nodes of " +
       "the others, and keep their data directories.";
   const problem = `The nodes belong to ${sides.length} stores: ${described.join("; ")}.`;

@@ -59,7 +59,9 @@ export async function dryRun(
     json: { count, leased, format, notes, warning },
     text: [...first, text].join("\n"),
   });
-  if (refused > KEYS_SHOWN) refusals.push(`and at ${counted(refused - KEYS_SHOWN, "more key")}`);
+  if (refused > KEYS_SHOWN) {
+    refusals.push(`would also stop at ${counted(refused - KEYS_SHOWN, "more key")}`);
+  }
   await output.warn([
     ...refusals,
     ...count === 0 ? [] : await askCluster(invocation, { sizes, signal, compacts: false }),

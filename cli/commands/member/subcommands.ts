@@ -124,7 +124,7 @@ async function takeIn(
   });
   const found = memberAt(url, response);
   if (found === undefined) {
-    throw new Error(`Cannot find the new member at ${url}: It has left again`);
+    throw new Error(`Cannot find the new member at ${url}: It has already been removed`);
   }
   const { id, incarnation } = found;
   const replaced = request.replace?.[0]?.id;

@@ -70,7 +70,7 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
     if ("reason" in location || location.old === null && keyFolders.has(name)) {
       const reason = "reason" in location
         ? location.reason
-        : "other keys need its name for a folder";
+        : "other keys need a folder of the same name";
       skipped.push({ name, reason });
       continue;
     }
@@ -156,7 +156,7 @@ class Disk {
       if (found === null) return { old: null, nearestFolder, obstacles: [] };
       if (deletions.has(folder)) return { old: null, nearestFolder, obstacles: [folder] };
       if (found.isSymlink) return { reason: "its path leads through a link" };
-      if (!found.isDirectory) return { reason: "a file has the name of its folder" };
+      if (!found.isDirectory) return { reason: "a file exists where its path needs a folder" };
       nearestFolder = folder;
     }
     const old = this.#find(name);
@@ -164,7 +164,7 @@ class Disk {
     if (old.isSymlink) return { reason: "its file is a link" };
     if (!old.isDirectory) return { reason: "its file is not a regular file" };
     const obstacles = this.#target.mayDelete ? this.#emptied(name, deletions) : null;
-    if (obstacles === null) return { reason: "a folder has its name" };
+    if (obstacles === null) return { reason: "a folder exists at its path" };
     return { old: null, nearestFolder, obstacles };
   }
 

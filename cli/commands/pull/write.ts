@@ -84,7 +84,7 @@ async function copyAccess({ uid, gid, mode }: Deno.FileInfo, path: string): Prom
   const hasGroup = hasOwner || await succeeds(Deno.chown(path, null, gid));
   const bits = (mode ?? 0o600) & (hasOwner ? 0o7777 : 0o777);
   if (!hasGroup && (bits >> 3 & 0o7) !== (bits & 0o7)) {
-    throw new Error("This user cannot keep its group");
+    throw new Error("This user may not give the new file the group of the old one");
   }
   await Deno.chmod(path, bits);
 }

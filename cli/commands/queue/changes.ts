@@ -102,7 +102,11 @@ async function apply(
     );
   });
   if (handled.gone > 0) {
-    await output.note(`another operator or their expiry came first for ${handled.gone}`);
+    await output.note(
+      `skipped ${
+        counted(handled.gone, "message")
+      } that expired or that someone else already handled`,
+    );
   }
   return handled;
 }

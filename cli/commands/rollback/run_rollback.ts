@@ -106,7 +106,11 @@ export async function rollback(
   });
   const kept = undoable === false ? 0 : restoredWithLease(plan, skipped);
   // With --include-leased the undo could free a lock that was taken during this rollback.
-  if (kept > 0) await output.note(`that skips the ${counted(kept, "restored key")} with a lease`);
+  if (kept > 0) {
+    await output.note(
+      `a rollback like that skips the ${counted(kept, "restored key")} with a lease`,
+    );
+  }
   failIfForbidden(skipped);
   return EXIT.ok;
 }

@@ -81,7 +81,7 @@ function blamedSource(error: unknown): string | null {
 function explainDevicePath(message: string): string {
   return message.replace(
     /, run again with the --allow-all flag/,
-    ": Deno opens /dev, /proc and /sys only with all permissions, and a node gives some up; " +
+    ": Deno opens /dev, /proc and /sys only with all permissions, and a node drops some of them; " +
       "for files in memory use another tmpfs, such as /run",
   );
 }

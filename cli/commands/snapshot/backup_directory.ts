@@ -46,7 +46,7 @@ export function storeAmong(stores: readonly StoreBackups[], name: string): Store
   const store = stores.find((each) => each.name === name);
   if (store !== undefined) return store;
   const names = stores.map((each) => each.name).join(", ");
-  throw noBackup(`No backup of the store "${name}": The directory has those of ${names}`);
+  throw noBackup(`No backup of the store "${name}": The directory has backups of ${names}`);
 }
 
 function noBackup(message: string): CommandFailure {
@@ -71,7 +71,7 @@ export function timeOf({ takenAtMs }: ScheduledBackup): string {
 export function severalStores(directory: string, stores: readonly StoreBackups[]): CommandFailure {
   const names = stores.map(({ name }) => name).sort().join(", ");
   const message =
-    `Cannot choose a backup in "${directory}": It has those of the stores ${names}; ` +
+    `Cannot choose a backup in "${directory}": It has backups of the stores ${names}; ` +
     `name a file, or a store with --store\n${describeStores(stores)}`;
   return new CommandFailure(message, { code: "several_stores" });
 }
@@ -99,7 +99,7 @@ export class BackupChecker {
       } catch (error) {
         if (!(error instanceof BackupDamagedError)) throw error;
         this.#damaged.push(backup.path);
-        await this.#output.note(`skipped a damaged backup: ${error.message}`);
+        await this.#output.note(`skipped a corrupt backup: ${error.message}`);
       }
     }
     return null;
@@ -109,6 +109,6 @@ export class BackupChecker {
 /** Returns the failure of a command that has skipped every backup of a store. */
 export function allDamaged(directory: string): CommandFailure {
   const message =
-    `Cannot use "${directory}": Each backup of the store is damaged; try those of another host`;
+    `Cannot use "${directory}": Each backup of the store is corrupt; try the backups on another host`;
   return new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });
 }

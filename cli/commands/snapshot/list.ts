@@ -54,6 +54,7 @@ async function printAll({ output }: Invocation, stores: readonly StoreBackups[])
     text: await textTable(["TAKEN", "REVISION", "FILE"], rows),
   });
   if (stores.length === 1) return;
-  const heading = `these are of ${stores.length} stores, in this order; choose one with --store`;
+  const heading =
+    `these are the backups of ${stores.length} stores, in this order; choose one with --store`;
   await output.note(`${heading}\n${describeStores(stores)}`);
 }

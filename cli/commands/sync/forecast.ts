@@ -19,7 +19,7 @@ export interface Forecast {
 }
 
 const DELETES_FIRST = "the quota has no room for the new keys beside the old ones, so the " +
-  "deletions come first: programs see neither for a moment";
+  "deletions come first: for a short time, clients see neither the old nor the new keys";
 
 /** Measures a plan that has changes. */
 export async function forecastOf(

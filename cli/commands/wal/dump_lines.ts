@@ -32,7 +32,7 @@ export function describeItem(item: DumpItem, sink: Sink): string {
 export function describeSnapshot(report: SnapshotReport): string {
   const { name, sizeBytes, condition, meta, isDecoded } = report;
   const reason = condition === "sound" && isDecoded === false
-    ? "Only its digest is checked: Only its program can decode the state"
+    ? "Only its digest is checked: Only the program that wrote it can decode the state"
     : report.reason;
   const content = meta === null
     ? ""
@@ -92,7 +92,7 @@ function describeLost(lost: readonly LogPosition[]): readonly string[] {
   const which = lost.length === 1
     ? `Entry ${first.index} is`
     : `${lost.length} entries from ${first.index} to ${lost.at(-1)!.index} are`;
-  return [`${which} damaged: the node cannot lead until other members have sent them`];
+  return [`${which} corrupt: the node cannot lead until other members have sent them`];
 }
 
 /** Describes the owner of a directory. */
@@ -124,7 +124,7 @@ function describeRecord(record: LogRecord, sink: Sink): string {
     case "entry":
       return describeEntry(record.entry, sink);
     case "repair":
-      return `${describeEntry(record.entry, sink)}  (repaired copy of a damaged entry)`;
+      return `${describeEntry(record.entry, sink)}  (repaired copy of a corrupt entry)`;
     case "hard_state":
       return `hard state  ${describeHardState(record.hardState)}`;
     case "commit":
@@ -136,7 +136,7 @@ function describeRecord(record: LogRecord, sink: Sink): string {
 }
 
 function describeHardState(hardState: HardState | null): string {
-  if (hardState === null) return "term and vote may be damaged";
+  if (hardState === null) return "term and vote may be corrupt";
   const { term, votedFor } = hardState;
   return `term ${term}${votedFor === null ? "" : `, voted for ${votedFor}`}`;
 }
