@@ -1,5 +1,5 @@
-// Node's modules, for the files that every command loads. An import of one would take as long as the rest
-// of a short command.
+// Loads Node's built-in modules on demand, for the files that every command loads. A static import
+// of such a module would take as long as the rest of a short command.
 
 /** Returns `node:path`. */
 export function nodePath(): typeof import("node:path") {

@@ -6,10 +6,10 @@ import type { CliContext } from "./context.ts";
 import type { Flag, OptionName, SwitchName } from "./flag.ts";
 import type { CommonFlag } from "./parse/common_flags.ts";
 
-/** The name of a flag with a value that every command has. */
+/** The name of a global flag that takes a value, such as `timeout`. */
 export type CommonOption = OptionName<CommonFlag>;
 
-/** A command line that works as it is, and its meaning. */
+/** An example in the help: a complete command line, and what it does. */
 export interface Example {
   readonly line: string;
   readonly meaning: string;
@@ -33,22 +33,31 @@ export interface ParentCommand extends Described {
 /** A command that runs, such as `put` or `member add`. */
 export interface LeafCommand extends Described {
   readonly subcommands?: undefined;
-  /** Its arguments in the help, such as `KEY VALUE`. */
+  /** The command's arguments as the help shows them, such as `KEY VALUE`. */
   readonly usage?: string;
   /** The minimum and maximum number of arguments; it takes none by default. */
   readonly arity?: readonly [number, number];
-  /** Whether it accepts one argument without effect, which scripts for earlier releases may pass. */
+  /**
+   * Whether the command accepts and ignores one argument, which scripts for earlier releases may
+   * pass.
+   */
   readonly ignoresArgument?: true;
-  /** Its own flags, or a function that loads them. */
+  /** The command's flags apart from the global ones, or a function that loads them. */
   readonly flags?: readonly Flag[] | (() => Promise<readonly Flag[]>);
   readonly examples?: readonly Example[];
-  /** Advice by each flag that it lacks, under `arguments` for too many, and `missing` for too few. */
+  /**
+   * Hints for usage errors. The key is a flag that the command does not have, such as `--prune`; or
+   * `arguments` for too many arguments; or `missing` for too few.
+   */
   readonly mistakes?: Readonly<Record<string, string>>;
-  /** Its purpose, or a function that finds it for a command line; `change` if not given. */
+  /**
+   * Whether the command changes, checks or only prints, which decides what happens if its output
+   * cannot be written. It may be a function of the command line. The default is `change`.
+   */
   readonly job?: JobOf<string, string>;
   /**
-   * Handles a wrong command line instead of the program, and resolves to the exit code; returns
-   * null to let the program fail.
+   * Lets the command handle its own usage errors. Resolves to the exit code, or returns null to
+   * have the error reported as usual.
    */
   onWrongLine?(wrong: WrongLine): Promise<number> | null;
   /**
@@ -66,7 +75,10 @@ type Run<Switch extends string, Option extends string> = (
   ...positionals: string[]
 ) => Promise<number>;
 
-/** Returns a command. The compiler refuses it if `run` reads a flag that `flags` does not list. */
+/**
+ * Returns `command` unchanged. It exists for type checking: the compiler rejects a `run` that reads
+ * a flag that `flags` does not list.
+ */
 export function defineCommand<const F extends Flag = never>(
   command: Omit<LeafCommand, "flags" | "job" | "run"> & {
     readonly flags?: readonly F[] | (() => Promise<readonly F[]>);
@@ -78,8 +90,9 @@ export function defineCommand<const F extends Flag = never>(
 }
 
 /**
- * A parsed command line, and the output and environment of the program. A function names the flags that
- * it reads, apart from the common ones: `Invocation<"yes", "format">`.
+ * What a running command gets: its parsed arguments and flags, its output, and its environment. The
+ * type parameters name the switches and the valued flags that a function reads, apart from the
+ * global ones: `Invocation<"yes", "format">`.
  */
 export interface Invocation<Switch extends string = never, Option extends string = never> {
   /** The arguments after the command's name. */
@@ -91,11 +104,11 @@ export interface Invocation<Switch extends string = never, Option extends string
   readonly loadCommands: () => Promise<readonly Command[]>;
 }
 
-/** A wrong command line. */
+/** A command line that could not be parsed, as passed to `onWrongLine`. */
 export interface WrongLine extends Pick<Invocation, "output" | "context"> {
-  /** The words beside the command's name. */
+  /** The words of the command line, without the command's name. */
   readonly args: readonly string[];
-  /** The error that it caused. */
+  /** The usage error. */
   readonly error: unknown;
 }
 
@@ -109,7 +122,7 @@ export interface FlagValues<Switch extends string = never, Option extends string
   readonly all: (name: Option | CommonOption) => readonly string[];
 }
 
-/** A command with its place in the tree. */
+/** A command together with its full name. */
 export interface NamedCommand {
   /** The words that select it, such as `member add`. */
   readonly path: string;

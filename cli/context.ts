@@ -2,9 +2,9 @@
 
 import type { SpawnNode } from "./commands/cluster/child.ts";
 
-/** A stream that takes text for people or bytes for programs. */
+/** An output stream of the command line, such as standard output. */
 export interface Sink {
-  /** Whether it is a terminal. */
+  /** Whether the stream is a terminal. */
   readonly isTerminal: boolean;
   /** The width of the terminal in characters. */
   readonly columns: number;
@@ -18,14 +18,17 @@ export interface Sink {
    */
   readonly takesPriorities?: boolean;
   /**
-   * Writes all of it.
+   * Writes the whole text or all the bytes.
    *
    * @throws {OutputClosed} if the reader has exited, as after `| head`
    */
   write(text: string | Uint8Array): Promise<void>;
 }
 
-/** The end of the output's reader; a command that only prints then ends, and others continue. */
+/**
+ * Thrown by a write if the reader of the output has exited, as after `| head`. A command that only
+ * prints then ends, and other commands continue.
+ */
 export class OutputClosed extends Error {
   /** Always `OutputClosed`. */
   override readonly name = "OutputClosed";
@@ -33,13 +36,16 @@ export class OutputClosed extends Error {
 
 /** A file opened for reading. */
 export interface InputFile {
-  /** Its size when it was opened. */
+  /** The size of the file when it was opened. */
   readonly sizeBytes: number;
-  /** Its content. */
+  /** The content of the file. */
   readonly stream: ReadableStream<Uint8Array>;
 }
 
-/** Everything that a command uses beside the network. */
+/**
+ * The process environment of the command line: its arguments, standard streams, variables, files,
+ * signals and child processes. Network access does not go through it.
+ */
 export interface CliContext {
   /** The command line without the name of the program. */
   readonly args: readonly string[];
@@ -62,8 +68,8 @@ export interface CliContext {
    */
   openFile(path: string): Promise<InputFile>;
   /**
-   * Calls `stop` whenever the program is asked to stop; returns a function that ends the listening.
-   * Until then, the program keeps no debugger open after SIGUSR1.
+   * Calls `stop` whenever the process is asked to stop, and returns a function that removes the
+   * listener. While it listens, the debugger that Deno opens at SIGUSR1 is closed again.
    *
    * @param options `isServer`: whether the program is a server. As a daemon, a server outlives SIGHUP.
    */
@@ -73,10 +79,10 @@ export interface CliContext {
    * aborted.
    *
    * @param program Its name and arguments.
-   * @param options `lost`: given if the program runs under a lock, and aborted when that is lost, along
-   * with `signal`. Such a program also gets the signals of this process that are no request to stop.
-   * If it is stopped, the call also stops its descendants, and waits for them. `onLongWait`: called once
-   * with the names of the processes that are slow to stop.
+   * @param options `lost` is given if the program runs under a lock, and is aborted along with
+   * `signal` when the lock is lost. Such a program also gets those signals of this process that are
+   * not requests to stop. If it is stopped, the call also stops its descendants, and waits for
+   * them. `onLongWait` is called once with the names of the processes that are slow to stop.
    * @returns Its exit code.
    * @throws {CommandFailure} if it cannot be started
    */
@@ -90,18 +96,19 @@ export interface CliContext {
     },
   ): Promise<number>;
   /**
-   * Calls back at a SIGQUIT that no program takes, so that the command can give up its lock or key first.
-   * The process then exits with the code of that signal.
+   * Calls `stop` at a SIGQUIT that arrives before a child program has started, so that the command
+   * can release its lock or key first. The process then exits with the code for that signal.
    */
   onQuit?(stop: () => void): void;
   /**
-   * Runs a program with the same standard streams until it ends, and passes the signals of this
-   * process on to it. Without this method, `runProgram` runs it: every request to stop aborts its
-   * signal, and withheld variables are empty.
+   * Runs a program with the same standard streams until it ends, and forwards the signals of this
+   * process to it. If a context lacks this method, `runProgram` is used instead: every request to
+   * stop then aborts its `signal`, and the withheld variables are set to empty strings.
    *
    * @param program Its name and arguments.
-   * @param options `defaults`: it gets those variables that are not set. `withheld`: it does not inherit
-   * these. `beforeSignal`: awaited before a signal, such as `SIGTERM`, is passed on.
+   * @param options The program gets each variable of `defaults` that is not already set, and does
+   * not inherit those in `withheld`. `beforeSignal` is awaited before a signal such as `SIGTERM` is
+   * forwarded.
    * @returns Its exit code; 128 plus the number of a signal that ended it.
    * @throws {CommandFailure} if it cannot be started
    */
@@ -125,7 +132,7 @@ export interface CliContext {
   readonly denoVersion?: string;
 }
 
-/** The request to stop: Ctrl-C, SIGTERM, or the end of the terminal. */
+/** Why the process is asked to stop: Ctrl-C, SIGTERM, or SIGHUP because its terminal has closed. */
 export type StopReason = "interrupt" | "terminate" | "hangup";
 
 /**

@@ -2,7 +2,7 @@
 
 import { CommandFailure } from "./failures.ts";
 
-/** The first release that can lock a data directory. */
+/** The oldest Deno release that can lock a data directory, which a node needs. */
 const OLDEST_FOR_NODES = "2.7.0";
 /** Before this release, a TLS connection may hang at its end, or crash the process in a write. */
 const OLDEST_WITHOUT_FAULTS = "2.9.5";
@@ -10,7 +10,8 @@ const OLDEST_WITHOUT_FAULTS = "2.9.5";
 const REMEDY = `upgrade to Deno ${OLDEST_WITHOUT_FAULTS} or later with deno upgrade`;
 
 /**
- * Returns a warning about a release of Deno, or null.
+ * Returns a warning if this Deno release is too old for some commands, or has bugs that affect
+ * nodes; otherwise null.
  *
  * @throws {CommandFailure} if the command starts nodes, and the release cannot run one
  */

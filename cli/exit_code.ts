@@ -12,7 +12,7 @@ export const EXIT: {
   readonly unknown: 3;
   /** There is no such key, lease or member. */
   readonly notFound: 4;
-  /** A file is damaged, incomplete or of another kind. */
+  /** A file is corrupt, incomplete or of the wrong kind. */
   readonly damaged: 5;
   /** The node's state differs from that of the others: do not start it with its data again. */
   readonly diverged: 6;

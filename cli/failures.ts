@@ -3,7 +3,7 @@
 import { KvError } from "@raftkv/client";
 import { EXIT, type ExitCode } from "./exit_code.ts";
 
-/** A wrong command line: exit code 2, and a hint at the help. */
+/** An error in the command line. It causes exit code 2, and a pointer to `--help`. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 }
@@ -17,7 +17,10 @@ export function asUsage<T>(work: () => T): T {
   }
 }
 
-/** A command that failed for a reason of its own. */
+/**
+ * A failure that the command itself reports, with an error code and an exit code, as opposed to a
+ * `KvError` from the cluster.
+ */
 export class CommandFailure extends Error {
   override readonly name = "CommandFailure";
   /** The stable name of the failure, for `--json`. */
@@ -35,10 +38,10 @@ export class CommandFailure extends Error {
   }
 }
 
-/** An input that cannot be read, with the number of the wrong line. */
+/** A syntax or format error in an input file, with the number of its line. */
 export class BadLine extends Error {
   override readonly name = "BadLine";
-  /** Counted from 1. */
+  /** The line number, counted from 1. */
   readonly line: number;
 
   constructor(line: number, reason: string) {
@@ -47,7 +50,7 @@ export class BadLine extends Error {
   }
 }
 
-/** Returns the message of any thrown value, after its line if it has one. */
+/** Returns the message of any thrown value, preceded by the line number for a `BadLine`. */
 export function reasonOf(error: unknown): string {
   if (error instanceof BadLine) return `Line ${error.line}: ${error.message}`;
   return error instanceof Error ? error.message : String(error);
@@ -58,14 +61,17 @@ export function clauseOf(error: unknown): string {
   return reasonOf(error).replace(/\.$/, "");
 }
 
-/** Whether a failure is that of a write that may have been applied. */
+/** Whether an error means that the outcome of a write is unknown, so that it may have been applied. */
 export function isInDoubt(error: unknown): boolean {
   return error instanceof KvError
     ? error.outcome === "unknown"
     : error instanceof CommandFailure && error.exitCode === EXIT.unknown;
 }
 
-/** Whether a message is that of a refused connection. Windows words it in the user's language. */
+/**
+ * Whether an error message says that a connection was refused. Windows localizes the text, so its
+ * error number is matched too.
+ */
 export function saysRefused(message: string): boolean {
   return /refused|\(os error 10061\)/i.test(message);
 }

@@ -2,9 +2,12 @@
 
 /** A flag a command understands. */
 export interface Flag {
-  /** Its name without dashes. */
+  /** The name of the flag without the leading dashes. */
   readonly name: string;
-  /** The name of its value in the help; a flag without one is a switch. */
+  /**
+   * The placeholder for the flag's value in the help, such as `FILE`. A flag without one is a
+   * switch.
+   */
   readonly value?: string;
   readonly summary: string;
 }

@@ -28,7 +28,10 @@ const SWITCHES: readonly string[] = [
   "--vendor",
 ];
 
-/** Returns these flags among Deno's arguments, each with its value as one argument. */
+/**
+ * Picks the flags that affect module loading from Deno's arguments. A flag and its value are joined
+ * into one argument.
+ */
 export function loadingFlagsOf(args: readonly string[]): string[] {
   return args.flatMap((arg, index) => {
     const next = args[index + 1];

@@ -2,7 +2,10 @@
 
 import { processFile, processStat } from "./process_table.ts";
 
-/** The signals that `nohup` and the `&` of a script ignore, except SIGINT, which always stops a command. */
+/**
+ * The numbers of the signals that a process may inherit as ignored, from `nohup` or from `&` in a
+ * script. SIGINT is left out, because it always stops a command.
+ */
 export const SIGNAL_NUMBERS = { SIGHUP: 1, SIGQUIT: 3 } as const;
 
 type Ignorable = keyof typeof SIGNAL_NUMBERS;
@@ -33,8 +36,8 @@ function readIgnored(): readonly Ignorable[] | null {
 }
 
 /**
- * Whether standard input is open only for writing, as after GNU's `nohup` has taken a terminal away.
- * This trace survives npm's launcher, in which Node resets all signals.
+ * Whether standard input is open only for writing, which is how GNU `nohup` replaces a terminal.
+ * This detects `nohup` even behind npm's launcher, in which Node resets all ignored signals.
  */
 function hasInputOfNohup(): boolean {
   return /^flags:\s*\d*1$/m.test(processFile("self", "fdinfo/0"));

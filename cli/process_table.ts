@@ -27,7 +27,7 @@ export function processFile(pid: number | "self", name: string): string {
   return readOrNull(() => Deno.readTextFileSync(`/proc/${pid}/${name}`)) ?? "";
 }
 
-/** Returns null if the process does not exist or cannot be seen. */
+/** Reads `/proc/PID/stat`. Returns null if the process does not exist or cannot be seen. */
 export function processStat(pid: number | "self"): ProcessStat | null {
   const text = processFile(pid, "stat");
   if (text === "") return null;
@@ -45,7 +45,7 @@ export function processStat(pid: number | "self"): ProcessStat | null {
     hasTerminal: field(7) !== 0,
     isSuspended: state === "T",
     catchesSigterm: (field(34) & SIGTERM_BIT) !== 0,
-    // A process also shows as a zombie while other threads outlive its first.
+    // A process also shows as a zombie if its main thread has exited while other threads still run.
     hasEnded: state === "Z" && field(20) <= 1,
     cpuTicks: field(14) + field(15),
     endedChildrenCpuTicks: field(16) + field(17),
@@ -62,7 +62,10 @@ export function liveProcesses(): ProcessStat[] {
   return pids.flatMap((pid) => processStat(pid) ?? []).filter(({ hasEnded }) => !hasEnded);
 }
 
-/** Returns the uptime; 0 if it cannot be read. In a container, `startTicks` may use another clock. */
+/**
+ * Returns the uptime in clock ticks; 0 if it cannot be read. In a container, `startTicks` may use
+ * another clock.
+ */
 export function nowTicks(): number {
   const uptime = readOrNull(() => Deno.readTextFileSync("/proc/uptime")) ?? "0";
   return parseFloat(uptime) * TICKS_PER_SECOND;

@@ -1,4 +1,5 @@
-// Adds to the refusal of a node what it cannot know: its subject on the command line.
+// Adds the command and its arguments to a generic error from a node, so that the user sees what was
+// refused.
 
 import { KvError, type KvErrorCode } from "@raftkv/client";
 import { FAILURES } from "@raftkv/core/api";
@@ -6,7 +7,7 @@ import type { Invocation } from "./command.ts";
 import { printable, shortened } from "./terminal/printable.ts";
 import { REMEDIES } from "./terminal/remedies.ts";
 
-/** The flags that name the subject of a refusal. */
+/** For each error code, the flag whose value the error is about. */
 const SUBJECT_FLAGS: Readonly<Partial<Record<KvErrorCode, string>>> = {
   lease_full: "lease",
   lease_not_found: "lease",
@@ -14,7 +15,10 @@ const SUBJECT_FLAGS: Readonly<Partial<Record<KvErrorCode, string>>> = {
   role_not_found: "role",
 };
 
-/** Puts the command and its subject before a refusal whose message names neither. */
+/**
+ * Prefixes a generic error message from a node with the command and the key or name that it
+ * concerns. Other errors are returned unchanged.
+ */
 export function withSubject(
   error: unknown,
   { path, positionals, flags }: Pick<Invocation<never, string>, "positionals" | "flags"> & {

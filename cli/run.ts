@@ -59,9 +59,10 @@ async function checkRuntime({ args, denoVersion }: CliContext, output: Output): 
 }
 
 /**
- * Returns our form of a line with commands or flags of etcdctl; null for any other line.
+ * Returns the raftkv form of a command line that uses etcdctl's commands or flags; null for any
+ * other line.
  *
- * @throws {UsageError} with the answer to those that have no translation
+ * @throws {UsageError} with advice, for an etcdctl command or flag that has no translation
  */
 export async function translationOf(args: readonly string[]): Promise<readonly string[] | null> {
   try {

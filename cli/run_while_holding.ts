@@ -30,19 +30,19 @@ export const HOLDING_FLAGS = [
 
 /** A lock or an election, and the program that needs it. */
 export interface Holding {
-  /** Waits until it is held. */
+  /** Acquires the lock or wins the election, waiting as long as necessary. */
   readonly claim: (client: Kv, options: ClaimOptions) => Promise<Claim>;
   /** The program to run, with its arguments; empty to hold it until Ctrl-C. */
   readonly program: readonly string[];
   /** The name of what is held, such as `lock nightly`. */
   readonly what: string;
-  /** The message once it is held. */
+  /** The message to print once the lock or leadership is held, if there is no program. */
   readonly held: string;
 }
 
 /**
  * Waits for the lock or election, runs the program, releases it; returns the program's exit code.
- * Fails instead if the claim was lost meanwhile.
+ * Fails instead if the lock or leadership was lost meanwhile.
  */
 export async function runWhileHolding(
   invocation: Invocation<never, "ttl" | "wait">,
@@ -56,7 +56,8 @@ export async function runWhileHolding(
   using stop = stopSignal(context, { holdsKey: true });
   const notes = outageNotes(invocation);
   await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
-  // The claim waits through any outage. At the start, a wrong address is more likely.
+  // The wait for the lock lasts through any outage. At the start a failure more likely means a
+  // wrong address, so check once.
   await client.health({ signal: stop.signal });
   notes.start();
   const options = { ...claimOptions(invocation), signal: stop.signal };
@@ -81,13 +82,16 @@ export async function runWhileHolding(
   return code;
 }
 
-/** Whether the parser has taken flags from behind the name of the program. */
+/**
+ * Whether flags that follow the program's name were parsed as raftkv's own, because the `--` is
+ * missing.
+ */
 function hasFlagsAfter(program: readonly string[], args: readonly string[]): boolean {
   const words = args.includes("--") ? args.toSpliced(args.indexOf("--"), 1) : args;
   return program.some((word, at) => word !== words.at(at - program.length));
 }
 
-/** A claim that the command holds. */
+/** A lock or leadership that the command has acquired. */
 interface Held {
   readonly claim: Claim;
   /** Aborted by Ctrl-C. */

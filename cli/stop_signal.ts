@@ -7,7 +7,10 @@ export interface StopSignal extends Disposable {
   readonly signal: AbortSignal;
 }
 
-/** Listens for requests to stop the program. For a command that holds a key, SIGQUIT is one too. */
+/**
+ * Listens for requests to stop the program. With `holdsKey`, for a command that must release a lock
+ * or delete a key before it exits, SIGQUIT counts as such a request too.
+ */
 export function stopSignal(context: CliContext, { holdsKey = false } = {}): StopSignal {
   const controller = new AbortController();
   const stop = () =>

@@ -1,9 +1,12 @@
-// Runs a program in the place of this one, as far as the context can.
+// Runs a child program as transparently as the context allows, and forwards signals to it.
 
 import type { CliContext } from "./context.ts";
 import { anyAborted, stopSignal } from "./stop_signal.ts";
 
-/** The variables of a program, and the work that precedes its signals. */
+/**
+ * The options for a supervised program: variables to add or withhold, and a hook that runs before a
+ * signal is forwarded.
+ */
 export type Supervision = Parameters<NonNullable<CliContext["superviseProgram"]>>[1];
 
 /**

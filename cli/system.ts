@@ -47,7 +47,10 @@ export function systemContext(script: string): SystemContext {
   };
 }
 
-/** Reads a variable; one that Deno may not read is undefined, unless the program needs it. */
+/**
+ * Reads an environment variable. One that Deno has no permission to read counts as unset, except
+ * for `RAFTKV_*` and `NO_COLOR`, which are always requested.
+ */
 function variable(name: string): string | undefined {
   const isNeeded = /^(?:RAFTKV_|NO_COLOR$)/.test(name);
   const query = { name: "env", variable: name } as const;
@@ -76,8 +79,8 @@ function statOf(descriptor: number) {
 
 /**
  * Revokes permissions that a server does not need. It has them if it was started with `-A`, or as a
- * compiled binary. Deno cannot revoke a part of a permission: access to files stays, and a server
- * that measures its disk keeps all facts about the system. So do facts that are allowed by name.
+ * compiled binary. Deno cannot revoke part of a permission, so access to files stays, and a server
+ * that measures its disk keeps all of `sys`. Kinds of `sys` that were granted by name stay too.
  */
 function giveUpPermissions({ measuresDisk = false } = {}): void {
   const { permissions } = Deno;
@@ -129,9 +132,9 @@ const STOP_SIGNALS: readonly (readonly [Deno.Signal, StopReason])[] = Deno.build
   : [["SIGINT", "interrupt"], ["SIGTERM", "terminate"], ["SIGHUP", "hangup"]];
 
 /**
- * Returns the listener for requests to stop.
+ * Returns the implementation of `CliContext.onStop` for this process.
  *
- * @param options `keepsRunning`: whether the program continues after the end of its terminal.
+ * @param options `keepsRunning`: whether the process ignores SIGHUP, and so outlives its terminal.
  */
 function stopperOf({ keepsRunning }: { readonly keepsRunning: boolean }): CliContext["onStop"] {
   return (stop, { isServer = false } = {}) => {
@@ -148,8 +151,9 @@ function stopperOf({ keepsRunning }: { readonly keepsRunning: boolean }): CliCon
 }
 
 /**
- * Closes the debugger that Deno opens at SIGUSR1, and returns a function that ends this. Operators send
- * that signal to make servers reopen their logs, and the debugger asks for no token.
+ * Closes the debugger each time that Deno opens it at SIGUSR1, until the returned function is
+ * called. Operators send that signal to make servers reopen their logs, and the debugger asks for
+ * no token.
  */
 function closeDebuggers(): () => void {
   if (Deno.build.os === "windows") return () => {};
@@ -161,9 +165,9 @@ function closeDebuggers(): () => void {
 }
 
 /**
- * Whether the program has a device such as /dev/null as its input, and does not use a terminal, as under
- * systemd or `nohup`. SIGHUP then does not stop a server. An ignored signal would not show `nohup`:
- * `deno task` clears it, and so does `deno run` after half a second.
+ * Whether the program has a device such as /dev/null as its input, and does not use a terminal, as
+ * under systemd or `nohup`. SIGHUP then does not stop a server. Checking for an ignored SIGHUP
+ * would not detect `nohup`: `deno task` clears it, and so does `deno run` after half a second.
  */
 function isDaemon(): boolean {
   return (hasNoTerminalStream() || isDetached()) && statOf(0)?.isCharacterDevice() === true;

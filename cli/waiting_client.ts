@@ -5,15 +5,18 @@ import type { Invocation } from "./command.ts";
 import { connectFor, endpointsOf, noteWait } from "./connect/connection.ts";
 import { printable } from "./terminal/printable.ts";
 
-/** The listeners of a command. */
+/** Callbacks for the failures that a waiting client survives. */
 interface WaitListeners {
-  /** Called with each failure that the client outlasts. */
+  /** Called with each error that the client retries. */
   readonly onError?: (error: Error) => void;
   /** Called if no node is running at the start. */
   readonly onAllRefused?: () => void;
 }
 
-/** A client, and the way to tell of a failure that does not end the command. */
+/**
+ * A client that retries through outages, with a function to report problems that do not end the
+ * command.
+ */
 export interface WaitingClient extends AsyncDisposable {
   readonly client: ConnectedClient;
   /** Writes a note, unless it is the same as the last one. */
@@ -21,7 +24,7 @@ export interface WaitingClient extends AsyncDisposable {
 }
 
 /**
- * Opens a client whose failures become notes.
+ * Opens a client for a long-running command. It prints a note about each error that it retries.
  *
  * @throws {UsageError} if an endpoint is not a URL
  */
@@ -39,7 +42,7 @@ export function connectWaiting(
     listeners.onAllRefused?.();
   };
   const onError = (error: Error) => {
-    // The client tells each cause once.
+    // The client reports each cause only once, so these notes need no deduplication.
     noteWait(invocation, error);
     listeners.onError?.(error);
   };

@@ -8,18 +8,24 @@ import { Footprint } from "@raftkv/core/internal";
 import { sizeOfText } from "../sources/stored_form.ts";
 import { nullIfRefused } from "./undo_check.ts";
 
-/** The footprint of a change, and the old values that a rollback would bring back. */
+/**
+ * The estimated effect of a bulk change on the store's memory, and how well a rollback could undo
+ * it.
+ */
 export interface Measured {
-  /** Null if the token may not read the keys. */
+  /** The memory and revisions that the change adds; null if the token may not read the keys. */
   readonly footprint: Footprint | null;
-  /** The number of old values with a lease or a TTL, or beyond the limits of a transaction. */
+  /**
+   * The number of replaced values that a rollback may be unable to restore, because they have a
+   * lease or a TTL, or exceed the limits of a transaction.
+   */
   readonly fragile: number;
   /** Whether a rollback of the change would take one transaction. */
   readonly isUndoAtomic: boolean;
 }
 
 const UNKNOWN: Measured = { footprint: null, fragile: 0, isUndoAtomic: false };
-/** The keys of a page, and of one transaction of a large deletion. */
+/** The number of keys in one page of a list, and in one transaction of a large deletion. */
 const PAGE_KEYS = 1_000;
 
 /** Adds up the writes of a change. */
@@ -29,7 +35,10 @@ class Measurement implements Measured {
   isUndoAtomic = true;
   readonly #undo = new Batch(ROLLBACK_BATCH);
 
-  /** Adds a write. `old` is null for a new key, and `sizeBytes` for a deletion. */
+  /**
+   * Adds a write. `old` is null if the key is new, and `sizeBytes` is null if the write is a
+   * deletion.
+   */
   add(
     key: string,
     { old, sizeBytes }: { old: StoredEntry | null; sizeBytes: number | null },
@@ -78,7 +87,8 @@ export function transactionsOf(changes: readonly RollbackChange[]): number {
 }
 
 /**
- * Measures any writes. `existing` has the keys whose values they replace.
+ * Measures a set of puts and deletions. In the result, `existing` lists the keys that already have
+ * a value.
  *
  * @param writes `sizes` has the size of each key's new value; null to delete it.
  */
@@ -106,14 +116,16 @@ export async function measureWrites(
 }
 
 /**
- * Yields the entries of keys, and some between them. Each page begins at the first key that the last
- * has not reached, so that a few keys do not read a large store.
+ * Yields the stored entries of the given keys, and possibly of other keys between them. Each page
+ * starts at the next given key that no page has covered yet, so that a few keys do not cause a scan
+ * of a large store.
  */
 async function* entriesAmong(
   client: Client,
   given: readonly string[],
 ): AsyncGenerator<StoredEntry> {
-  // A bound is UTF-8, and the end is one byte longer than its key.
+  // The bounds of a range must be UTF-8 and within the key size limit, and the end bound is one
+  // byte longer than the last key. Other keys are read by their common prefix.
   const isBound = (key: string) => key.isWellFormed() && sizeOfText(key) < LIMITS.keyBytesMax;
   const others = given.filter((key) => !isBound(key));
   if (others.length > 0) yield* client.list({ prefix: prefixOfAll(others), pageSize: PAGE_KEYS });
@@ -128,7 +140,7 @@ async function* entriesAmong(
   }
 }
 
-/** Returns a common prefix of some keys that a request can carry. */
+/** Returns a common prefix of the keys that is valid UTF-8 and short enough for a request. */
 function prefixOfAll(keys: readonly string[]): string {
   let prefix = keys[0]!.slice(0, LIMITS.keyBytesMax / 4);
   for (const key of keys) {

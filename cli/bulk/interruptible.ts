@@ -1,4 +1,4 @@
-// Runs a change that takes several transactions: with progress, and until Ctrl-C.
+// Runs a change that takes several transactions, shows its progress, and stops it at Ctrl-C.
 
 import type { BulkOptions } from "@raftkv/client";
 import type { Invocation } from "../command.ts";
@@ -12,16 +12,16 @@ import { withProgress } from "../terminal/progress.ts";
 export interface LongChange<T> {
   /** The noun for messages, such as `rollback`. */
   readonly name: string;
-  /** The number of its keys. */
+  /** The number of keys to change. */
   readonly total: number;
   /** Tells the user how to continue after a stop. */
   readonly advice: string;
-  /** Writes the keys, and reports how many are done in all. */
+  /** Writes the keys, and calls `onProgress` with the total number that are done so far. */
   readonly work: (options: Required<BulkOptions>) => Promise<T>;
 }
 
 /**
- * Returns the result of the work.
+ * Runs `work` with a progress bar until it finishes or the user stops it, and returns its result.
  *
  * @throws {CommandFailure} if it stops early; its message counts the keys that are done
  */
@@ -38,7 +38,7 @@ export async function runInterruptible<T>(
       (show) => work({ signal: stop.signal, onProgress: (keys) => show(done = keys) }),
     ));
   } catch (error) {
-    // The work may know better than the advice how to continue.
+    // A `CommandFailure` from `work` already says how to continue, so it gets no `advice`.
     const reason = error instanceof CommandFailure
       ? error.message
       : `${clauseOf(error)}; ${advice}`;

@@ -6,20 +6,23 @@ import type { Measured } from "./footprints.ts";
 import { lineToPaste, type RollbackLine, rollbackLine } from "./rollback_line.ts";
 import type { Undoable, UndoCheck } from "./undo_check.ts";
 
-/** A change that is made. */
+/** A bulk change that has been applied, with what is needed to report it. */
 export interface MadeChange {
   readonly check: UndoCheck;
-  /** The old values, as they were read before it. */
+  /** How well a rollback could restore the old values, as measured before the change. */
   readonly measured: Pick<Measured, "fragile" | "isUndoAtomic">;
   /** The rollbacks that together undo it, in the order of their revisions; at least one. */
   readonly rollbacks: readonly RollbackLine[];
-  /** Whether the user is told of them. Otherwise they would bring nothing back. */
+  /** Whether to print the rollback commands. False if they would not undo just this change. */
   readonly isOffered: boolean;
   readonly json: object;
   readonly text: string;
 }
 
-/** Prints the result and the undo, and returns whether the history has kept the change. */
+/**
+ * Prints the result of a change and the command that undoes it. Returns whether the history still
+ * allows that undo.
+ */
 export async function reportChange(
   invocation: Invocation,
   { check, measured, rollbacks, isOffered, json, text }: MadeChange,

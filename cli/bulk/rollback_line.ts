@@ -1,4 +1,4 @@
-// Writes the command lines that resume or undo a change of many keys.
+// Builds the `raftkv rollback` command lines that resume or undo a change of many keys.
 
 import type { FlagValues, Invocation } from "../command.ts";
 import { printable } from "../terminal/printable.ts";
@@ -13,7 +13,10 @@ export interface RollbackLine {
   readonly includeLeased?: boolean;
 }
 
-/** The flags that choose a cluster and open it. Without them, the line could change another cluster. */
+/**
+ * The flags that select a cluster and authenticate to it. They are copied into the printed command,
+ * which could otherwise change another cluster.
+ */
 const CONNECTION_FLAGS = [
   "endpoints",
   "node",
@@ -24,7 +27,7 @@ const CONNECTION_FLAGS = [
 ] as const;
 
 /**
- * Returns the command, quoted for a POSIX shell.
+ * Returns a `raftkv rollback` command line, quoted for a POSIX shell.
  *
  * @param given The flags of the command that prints it.
  */
@@ -45,8 +48,8 @@ export function rollbackLine(
 }
 
 /**
- * Returns the command for a person to paste. It also names the nodes of `RAFTKV_ENDPOINTS`, which may
- * have been set for one command only.
+ * Returns the rollback command for a person to paste. If the nodes came from `RAFTKV_ENDPOINTS`, it
+ * adds them as `--endpoints`, because the variable may have been set for one command only.
  */
 export function lineToPaste(
   rollback: RollbackLine,
@@ -64,7 +67,10 @@ function quoted(word: string): string {
   return /^[\w./:@-]+$/.test(word) ? word : `'${Array.from(word, withinQuotes).join("")}'`;
 }
 
-/** Spells a character between single quotes. The shell computes one that could control a terminal. */
+/**
+ * Escapes a character for use between single quotes. A character that could control a terminal is
+ * written as a `printf` substitution.
+ */
 function withinQuotes(character: string): string {
   if (character === "'") return "'\\''";
   // A substitution would drop a line feed, and older shells lack `$'…'`.

@@ -1,4 +1,4 @@
-// The start of a command that makes a node read all keys below a prefix.
+// Shared setup of the commands that make a node scan all keys below a prefix: `du` and `search`.
 
 import type { Client, NodeAnswer, ReadOptions } from "@raftkv/client";
 import type { Invocation } from "../command.ts";
@@ -6,7 +6,10 @@ import { prefixIn } from "../parse/keys.ts";
 import { readOptionsOf } from "../parse/read_options.ts";
 import { durationMsIn } from "../parse/units.ts";
 
-/** The client gives each attempt a third of it. A busy node needs seconds for a million keys. */
+/**
+ * The default timeout of a scan. The client gives each attempt a third of it, and a busy node needs
+ * seconds for a million keys.
+ */
 const TIMEOUT_MS_DEFAULT = 120_000;
 
 /** A paragraph for the help of such a command. */
@@ -14,7 +17,7 @@ export const SCAN_HELP: string =
   "A node reads all keys below PREFIX between its other requests, so the default --timeout is 2m. " +
   "A token that may read only parts of PREFIX gets those parts.";
 
-/** The requests of a scan. */
+/** The prefixes to scan, the options of those reads, and the node's description of itself. */
 export interface ScanPlan {
   /** The prefix of the argument, or the parts of it that the token may read. */
   readonly prefixes: readonly string[];
@@ -22,7 +25,10 @@ export interface ScanPlan {
   readonly node: NodeAnswer;
 }
 
-/** Plans a scan. Its own requests have the usual timeout, so that a command without a node fails soon. */
+/**
+ * Works out which prefixes to scan. These preparatory requests use the usual short timeout, so that
+ * the command fails soon if no node is running.
+ */
 export async function planScan(
   invocation: Invocation<"stale", "at">,
   { client, argument }: { readonly client: Client; readonly argument: string },
@@ -37,7 +43,10 @@ export async function planScan(
   return { prefixes, options, node };
 }
 
-/** Returns the prefix, unless a token may read only parts of it. The node refuses one without any. */
+/**
+ * Returns the parts of `prefix` that the token may read. Returns `prefix` itself if the token may
+ * read all of it, or none of it, in which case the node will refuse the scan.
+ */
 function readableParts(prefix: string, readable: readonly string[]): readonly string[] {
   if (readable.some((each) => prefix.startsWith(each))) return [prefix];
   const below = [...new Set(readable)].filter((each) => each.startsWith(prefix)).sort();

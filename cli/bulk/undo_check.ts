@@ -1,5 +1,5 @@
-// Finds out whether the history holds the undo of a command that changes many keys: by a forecast before
-// it writes, and by the history itself afterwards.
+// Finds out whether a command that changes many keys can be undone by a rollback, which needs the
+// old values to stay in the history. It predicts this before the writes, and checks it afterwards.
 
 import { type Client, KvError } from "@raftkv/client";
 import { describeAge, type NodeAnswer } from "@raftkv/core/api";
@@ -13,7 +13,7 @@ import {
 } from "@raftkv/core/internal";
 import type { Invocation } from "../command.ts";
 
-/** The fields about the undo in the JSON of a result. */
+/** The fields of a command's JSON result that say whether it can be undone. */
 export interface Undoable {
   /** Whether a rollback can undo the change; null if that is uncertain. */
   readonly undoable: boolean | null;
@@ -24,7 +24,7 @@ export interface Undoable {
 /** The longest wait for the end of a compaction. */
 const SETTLE_MS_MAX = 10_000;
 const POLL_MS = 100;
-/** The least time for which an undo that is offered must work. */
+/** An undo is reported as certain only if the history will keep the change for at least this long. */
 const USE_MS_MIN = 30_000;
 
 const WARNINGS = {
@@ -34,11 +34,14 @@ const WARNINGS = {
     "many of those will be compacted, and perhaps this change too",
 } as const;
 
-/** The check of one command. */
+/**
+ * Predicts and then verifies whether a rollback can undo one command's bulk change. It also
+ * predicts failures from permissions and the quota.
+ */
 export class UndoCheck {
   readonly #invocation: Invocation;
   readonly #client: Client;
-  /** The node before the first write; null if it does not describe itself. */
+  /** The node's description from before the first write; null if the node refused that request. */
   readonly #before: NodeAnswer | null;
   readonly #startedMs = performance.now();
   #fate: HistoryFate = "kept";
@@ -58,7 +61,10 @@ export class UndoCheck {
     return new UndoCheck(invocation, client, await client.describeNode().catch(nullIfRefused));
   }
 
-  /** Returns the first key that the token may not write; null if there is none, or no node tells. */
+  /**
+   * Returns the first key that the token may not write; null if there is none, or the permissions
+   * are unknown.
+   */
   forbiddenAmong(keys: Iterable<string>): string | null {
     const prefixes = this.#before?.permissions.write ?? [""];
     for (const key of keys) if (!prefixes.some((prefix) => key.startsWith(prefix))) return key;
@@ -72,8 +78,8 @@ export class UndoCheck {
   }
 
   /**
-   * Whether a change certainly grows the store beyond its quota. A store is full a little below the
-   * quota, and that margin covers the error of a footprint.
+   * Whether a change will certainly grow the store beyond its quota. The store counts as full a
+   * little below the quota, and that margin covers the error in the estimate `change`.
    */
   exceedsQuota(change: Footprint | null): boolean {
     const memory = this.#before?.history?.memory;
@@ -93,7 +99,7 @@ export class UndoCheck {
     return this.#fate !== "kept";
   }
 
-  /** Whether the history is expected to have a revision still after the change of the forecast. */
+  /** Whether `revision` is expected to remain in the history after `change`. Call `forecast` first. */
   expectsToKeep(revision: number, change: Footprint | null): boolean {
     const before = this.#before;
     if (before?.history === undefined || change === null) return true;
@@ -104,9 +110,11 @@ export class UndoCheck {
   }
 
   /**
-   * Predicts the fate of the history. Returns the warning for a person, or null if none is due.
+   * Predicts whether the history will keep the change and its own earlier revisions. Returns a
+   * warning for the user if not, and otherwise null.
    *
-   * @param change Null if it is not known; `compacts` if the command itself compacts the history.
+   * @param change The estimated size of the change; null if it is unknown; `compacts` if the
+   * command itself compacts the history.
    */
   async forecast(change: Footprint | "compacts" | null): Promise<string | null> {
     const before = this.#before;
@@ -120,11 +128,14 @@ export class UndoCheck {
     return this.#fate === "kept" ? null : `${WARNINGS[this.#fate]}; ${await this.#backup()}`;
   }
 
-  /** Looks at the history now and then while a change of unknown size is written, and warns once. */
+  /**
+   * Polls the history while a change of unknown size is being written, and warns once if the
+   * history starts to lose revisions.
+   */
   onProgress(): void {
     const isDue = performance.now() - this.#watchedMs >= POLL_MS && this.#watching === null;
     if (!isDue || this.expectsLoss || this.#before?.history === undefined) return;
-    // The end of the command looks again, and reports a failure to write.
+    // Errors can be ignored here: `conclude` checks again, and reports a failure to write the note.
     this.#watching = this.#watch().catch(() => {}).finally(() => {
       this.#watching = null;
       this.#watchedMs = performance.now();
@@ -139,11 +150,12 @@ export class UndoCheck {
   }
 
   /**
-   * Waits until the history is within its limits, and says if it has lost the change. It never fails
-   * because of the cluster: the change is made.
+   * Waits until any compaction caused by the change is over, and reports whether a rollback can
+   * still undo the change. A failed request does not make it throw, because the change is already
+   * applied.
    *
-   * @param revisions `to` is the last before the change, and `until` its last. By default they are
-   *   those of the store at the start and now.
+   * @param revisions `to` is the last revision before the change, and `until` is the last revision
+   * of the change. They default to the store's revision at `begin`, and to its current revision.
    */
   async conclude(
     revisions: { readonly to?: number; readonly until?: number } = {},
@@ -170,7 +182,10 @@ export class UndoCheck {
     return { undoable, historyShortened: true };
   }
 
-  /** Prints the command line that undoes the change, as certain as it is. */
+  /**
+   * Prints the command line that undoes the change, with either its time limit or the reason why it
+   * may fail.
+   */
   async offer(
     { undoable }: Undoable,
     { line, isAtomic }: { readonly line: string; readonly isAtomic: boolean },
@@ -188,7 +203,10 @@ export class UndoCheck {
     return this.#before?.history?.retention.ageMsMax;
   }
 
-  /** Returns the node once it has applied the change and compacted; null if that takes too long. */
+  /**
+   * Returns the node's description once the node has applied the change and compacted its history;
+   * null if that takes too long.
+   */
   async #settled(to: number, given: number | undefined): Promise<NodeAnswer | null> {
     const client = this.#client;
     if (this.#before?.history === undefined) return await client.describeNode();
@@ -237,13 +255,16 @@ function fateAt(
   return fateOf({ ...history, revisions: revision - compactRevision }, change);
 }
 
-/** Returns null for a request that an earlier release does not know, or that the token may not make. */
+/**
+ * A `catch` handler that turns a permanent refusal into null, as when an earlier release lacks the
+ * route or the token lacks the permission. It rethrows other errors.
+ */
 export function nullIfRefused(error: unknown): null {
   if (error instanceof KvError && !error.retryable && error.code !== "timeout") return null;
   throw error;
 }
 
-/** Returns null for any failure of a request. */
+/** A `catch` handler that turns any `KvError` into null, and rethrows other errors. */
 export function nullIfFailed(error: unknown): null {
   if (error instanceof KvError) return null;
   throw error;

@@ -1,13 +1,20 @@
-// Proves which processes a program has started, also after their parents have died.
+// Finds the descendants of a program, even after their parents have died.
 
 import { liveProcesses, processFile, type ProcessStat, processStat } from "../process_table.ts";
 
-/** Returns the name of a variable that marks one run. A nested run adds its own, and hides none. */
+/**
+ * Returns a unique name for an environment variable that marks the descendants of one program.
+ * Because the name is unique, a nested `raftkv lock` adds its own mark without overwriting this
+ * one.
+ */
 export function newMark(): string {
   return `RAFTKV_RUN_${crypto.randomUUID().replaceAll("-", "").toUpperCase()}`;
 }
 
-/** Returns a name that no later process with the same id has. */
+/**
+ * Returns a string that identifies a process by pid and start time, so that reuse of the pid does
+ * not confuse it with another.
+ */
 export function identityOf({ pid, startTicks }: ProcessStat): string {
   return `${pid}@${startTicks}`;
 }
@@ -16,8 +23,9 @@ export function identityOf({ pid, startTicks }: ProcessStat): string {
  * Returns a function that lists a program and its descendants, oldest first. It leaves out daemons,
  * which have a session of their own.
  *
- * @param pid A program that was started in this turn of the event loop, so that its id is still its own.
- * @param mark A variable that only this program has got.
+ * @param pid The pid of the program. It must have been started in this turn of the event loop, so
+ * that the pid cannot have been reused.
+ * @param mark The name of an environment variable that was given only to this program.
  */
 export function trackDescendants(pid: number, mark: string): () => ProcessStat[] {
   const program = processStat(pid);
@@ -31,7 +39,8 @@ export function trackDescendants(pid: number, mark: string): () => ProcessStat[]
       .filter((each) => sessions.includes(each.session) && each.startTicks >= program.startTicks)
       .sort((a, b) => a.startTicks - b.startTicks || a.pid - b.pid);
     const found = new Set(candidates.filter(isProven));
-    // `env -i` drops the mark, and `sudo` hides it. The loop also visits what it adds.
+    // `env -i` drops the mark and `sudo` hides it, so children of known processes count too. The
+    // loop also visits the processes that it adds to the set.
     const children = Map.groupBy(candidates, ({ parent }) => parent);
     for (const parent of found) children.get(parent.pid)?.forEach((child) => found.add(child));
     known = new Set([...found].map(identityOf));
@@ -39,7 +48,7 @@ export function trackDescendants(pid: number, mark: string): () => ProcessStat[]
   };
 }
 
-/** Sends a signal to a process, unless its id has passed to another. */
+/** Sends a signal to a process, unless its pid has passed to another. */
 export function sendIfSame({ pid, startTicks }: ProcessStat, signal: Deno.Signal): void {
   try {
     if (processStat(pid)?.startTicks === startTicks) Deno.kill(pid, signal);

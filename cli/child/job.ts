@@ -10,9 +10,12 @@ import { StopDelays } from "./stop_delays.ts";
 const POLL_MS_MIN = 10;
 const POLL_MS_MAX = 250;
 const LONG_WAIT_MS = 3_000;
-/** A trap can start a process this long before we notice the same signal. */
+/**
+ * How long before this process notices a signal the program's trap handler may already have started
+ * a clean-up process, in clock ticks.
+ */
 const DELAY_TICKS = 5;
-/** The same on a busy machine. */
+/** The upper bound for `DELAY_TICKS` on a busy machine. */
 const DELAY_TICKS_MAX = 100;
 
 interface StopOptions {
@@ -22,14 +25,17 @@ interface StopOptions {
   readonly onLongWait: ((processes: readonly string[]) => void) | undefined;
 }
 
-/** A program and its steps. Where steps cannot be seen, it is the program alone. */
+/**
+ * A program that runs under a lock, and its descendant processes (its steps), which are stopped
+ * together. Where `/proc` cannot be read, only the program itself is stopped.
+ */
 export class Job {
   readonly #listProcesses: () => ProcessStat[];
   readonly #clock: StartClock;
   readonly #delays = new StopDelays();
   readonly #pid: number;
   readonly #ended = new AbortController();
-  /** The identities of the steps that have got SIGTERM. */
+  /** The descendants that have already received SIGTERM, by `identityOf`. */
   readonly #signalled = new Set<string>();
   #groupCheck = Promise.resolve();
   /** The earliest time at which the first request to stop may have been sent. */
@@ -42,14 +48,20 @@ export class Job {
     child.status.then(() => this.#ended.abort());
   }
 
-  /** Lists the processes, parents first, and remembers them beyond the death of their parents. */
+  /**
+   * Lists the program and its descendants, parents first. Later scans still find them after their
+   * parents have died.
+   */
   scan(): ProcessStat[] {
     const processes = this.#listProcesses();
     this.#delays.onScan(processes);
     return processes;
   }
 
-  /** Handles a SIGTERM for this process, which the steps in its group may have got too. */
+  /**
+   * Handles a SIGTERM that this process has received. If `isForGroup` resolves to true, the
+   * descendants in the same process group got it too, and are not sent a second one.
+   */
   onSigterm(isForGroup: Promise<boolean>): void {
     const noticedTicks = this.#clock();
     const ownGroup = processStat("self")?.group;
@@ -58,7 +70,7 @@ export class Job {
     this.#groupCheck = isForGroup.then((isForAll) => {
       if (!isForAll) return;
       for (const each of members) {
-        // A process that lives without a handler has hardly got the signal.
+        // A process that has no handler and is still alive probably did not get the signal.
         const delayTicks = each.catchesSigterm ? DELAY_TICKS : DELAY_TICKS_MAX;
         if (each.startTicks < noticedTicks - delayTicks) this.#signalled.add(identityOf(each));
         else this.#stopTicks = Math.min(this.#stopTicks, each.startTicks);
@@ -66,11 +78,12 @@ export class Job {
     });
   }
 
-  /** Stops the program, and then the steps that it leaves behind. Resolves when none is left. */
+  /** Stops the program, and then the descendants that it leaves behind. Resolves when none is left. */
   async stop({ terminate, lost, onLongWait }: StopOptions): Promise<void> {
     this.#stopTicks = Math.min(this.#stopTicks, this.#clock() - DELAY_TICKS);
     let processes = this.scan();
-    // After a loss, a visible program gets its signal along with its steps.
+    // If the lock is lost and the scan shows the program, it gets SIGTERM below, with its
+    // descendants.
     if (!lost.aborted || !processes.some(({ pid }) => pid === this.#pid)) terminate();
     using _ = onAbort(lost, () => this.scan().forEach((each) => this.#terminate(each)));
     const timer = setTimeout(() => {

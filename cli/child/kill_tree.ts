@@ -1,8 +1,12 @@
-// Kills a program on Windows, with its descendants. The process of a `.cmd` file is only `cmd.exe`.
+// Kills a program on Windows, with its descendants. For a `.cmd` file, killing only the process
+// would end `cmd.exe` and leave its commands running.
 
 import { send } from "./spawn.ts";
 
-/** Kills the tree of a program that still runs, and at least the program if `killById` fails. */
+/**
+ * Kills a running program and its descendants. If `killById` fails, it still kills the program
+ * itself.
+ */
 export function killTree(child: Deno.ChildProcess, killById = taskkill): void {
   try {
     // This throws for a program that has ended. Otherwise Deno's handle reserves the id for the rest
@@ -16,7 +20,7 @@ export function killTree(child: Deno.ChildProcess, killById = taskkill): void {
 }
 
 function taskkill(pid: number): void {
-  // The program would work on during a prompt for the permission.
+  // Never prompt for the permission: the program would keep running in the meantime.
   if (Deno.permissions.querySync({ name: "run", command: "taskkill" }).state !== "granted") return;
   new Deno.Command("taskkill", { args: ["/pid", `${pid}`, "/t", "/f"] }).outputSync();
 }

@@ -1,4 +1,5 @@
-// Starts a program with what it would inherit if this process were not in between.
+// Starts a program so that it inherits the same streams, process group and ignored signals as if
+// the user had started it directly.
 
 import { CommandFailure, reasonOf } from "../failures.ts";
 import { ignoredAtStart, SIGNAL_NUMBERS } from "../own_process.ts";
@@ -34,7 +35,10 @@ export function send(child: Deno.ChildProcess, signal: Deno.Signal): void {
   }
 }
 
-/** Starts a program with those defaults that are not set, and without the withheld variables. */
+/**
+ * Starts a program. It gets each variable of `defaults` that is not already set, and does not
+ * inherit the variables in `withheld`.
+ */
 export function spawnWithDefaults(
   program: readonly string[],
   { defaults, withheld }: Supervision,
@@ -51,7 +55,10 @@ function isSet(name: string): boolean {
   throw new CommandFailure(message, { code: "program_failed" });
 }
 
-/** Unsets variables for a moment. A copy of all others would need the permission to read them. */
+/**
+ * Runs `work` with the named environment variables unset. Passing the program a copy of all other
+ * variables instead would need the permission to read them.
+ */
 function withoutVariables<T>(names: readonly string[], work: () => T): T {
   const saved = names.map((name) => [name, Deno.env.get(name)] as const);
   for (const name of names) Deno.env.delete(name);
@@ -63,9 +70,10 @@ function withoutVariables<T>(names: readonly string[], work: () => T): T {
 }
 
 /**
- * Ignores again, for a moment, the signals that were ignored at the start, so that a program inherits
- * that. Deno cannot ignore a signal once it has listened for it. A shell in between could, but it would
- * drop variables such as `a.b`, and hide that the program is missing.
+ * Until the result is disposed, ignores the signals that this process inherited as ignored, so that
+ * a new program inherits that too. It calls libc, because Deno cannot ignore a signal once it has
+ * listened for it. Starting the program through a shell would also work, but the shell would drop
+ * variables such as `a.b`, and hide that the program is missing.
  */
 function ignoreAsAtStart(): Disposable | null {
   const ignored = ignoredAtStart() ?? [];

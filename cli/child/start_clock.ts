@@ -5,10 +5,13 @@
 
 import { nowTicks, processStat, TICKS_PER_SECOND } from "../process_table.ts";
 
-/** Returns the current time, for a comparison with `startTicks`. */
+/** Returns the current time in clock ticks, on the same clock as a process's `startTicks`. */
 export type StartClock = () => number;
 
-/** Starts a program, and uses its start time to measure the offset of the clock. */
+/**
+ * Starts a program, and returns it with a `StartClock` that is calibrated against the program's
+ * start time.
+ */
 export function spawnWithClock(
   spawn: () => Deno.ChildProcess,
 ): { readonly child: Deno.ChildProcess; readonly clock: StartClock } {

@@ -4,9 +4,15 @@
 import { type ProcessStat, TICKS_PER_SECOND } from "../process_table.ts";
 import { identityOf } from "./descendants.ts";
 
-/** The time in which a service that the clean-up has started can call `setsid`. */
+/**
+ * Grace period for a process started during the program's clean-up, so that it can call `setsid`
+ * and become a daemon.
+ */
 const SETSID_TICKS = TICKS_PER_SECOND;
-/** The time in which workers can act on a SIGTERM that the program may have passed on. */
+/**
+ * Grace period for descendants with a SIGTERM handler, to which the program may have forwarded the
+ * signal itself.
+ */
 const SHUTDOWN_TICKS = 2 * TICKS_PER_SECOND;
 /** Orphans that keep replacing themselves within their first second are stopped after this time. */
 const RESPAWN_TICKS_MAX = 3 * TICKS_PER_SECOND;
@@ -17,23 +23,30 @@ interface Times {
   readonly stopTicks: number;
 }
 
-/** The delays of one job. */
+/** Decides when each descendant that a stopped program leaves behind should get SIGTERM. */
 export class StopDelays {
   /** The identities of the processes that any scan has seen with a handler for SIGTERM. */
   readonly #catchers = new Set<string>();
   #processes: readonly ProcessStat[] = [];
   #programEndTicks: number | undefined;
-  /** The last time at which the job had a process that was past its time to call `setsid`. */
+  /**
+   * The last time at which the job had a process that was not within its `SETSID_TICKS` grace
+   * period.
+   */
   #olderSeenTicks: number | undefined;
 
-  /** Records a scan. `process.once` removes its handler at the signal, so later scans miss it. */
+  /**
+   * Records which processes have a SIGTERM handler. This is remembered, because a handler installed
+   * with `process.once` disappears at the signal, and later scans would miss it.
+   */
   onScan(processes: readonly ProcessStat[]): void {
     this.#processes = processes;
     for (const each of processes) if (each.catchesSigterm) this.#catchers.add(identityOf(each));
   }
 
   /**
-   * Returns the steps whose delay is over. The first call starts the shared delay.
+   * Returns the processes that should get SIGTERM now. The first call starts the `SHUTDOWN_TICKS`
+   * grace period.
    *
    * @param steps The processes of the last scan that still need SIGTERM, parents first.
    */

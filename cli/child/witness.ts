@@ -1,27 +1,33 @@
-// Tells a signal for this process alone from one that its program has received, too.
+// Finds out whether a signal was sent to this process alone, or also to the program that it runs.
 //
 // Deno does not name the sender of a signal. But a terminal, `kill` for a group and systemd signal every
 // process of the job. So an idle shell runs beside the program, and reports the signals that it gets.
 
 import { pause } from "../pause.ts";
 
-/** Prints the index of each signal, and a dot for each line of input. It ends with its input. */
+/**
+ * The shell script. It prints the index of each signal that it traps, and a dot for each line of
+ * input. It exits when its input ends.
+ */
 const SCRIPT = `n=0
 for name; do trap "printf $n; trapped=1" "\${name#SIG}"; n=$((n + 1)); done
 while trapped=; do
   if read -r line; then printf .; elif [ -z "$trapped" ]; then exit; fi
 done`;
 
-/** The time for a sender that signals one process after another, as systemd does. */
+/** How long to wait for a sender that signals one process after another, as systemd does. */
 const SENDER_MS = 50;
 /** A parent such as `deno task` gets the group's signal too, and repeats it within this time. */
 const REPEAT_MS = 250;
 const RESPONSE_MS_MAX = 1_000;
 
-/** A shell in the process group of this process. If it cannot run, it has seen no signal. */
+/**
+ * An idle shell in this process's group that reports the signals it receives. A signal that reaches
+ * it was sent to the whole group. If the shell cannot run, no signal counts as seen.
+ */
 export class Witness implements AsyncDisposable {
   readonly #seenAtMs = new Map<Deno.Signal, number>();
-  /** The questions that wait for their dot, oldest first. */
+  /** The probes (input lines) that the shell has not yet acknowledged with a dot, oldest first. */
   readonly #questions: AbortController[] = [];
   readonly #ended = new AbortController();
   #input: WritableStreamDefaultWriter<Uint8Array> | undefined;
@@ -56,7 +62,8 @@ export class Witness implements AsyncDisposable {
 
   async #run(signals: readonly Deno.Signal[]): Promise<void> {
     if (Deno.permissions.querySync({ name: "run" }).state !== "granted") return;
-    // Its command line must not name raftkv: `pkill -f raftkv` would pass for a signal to all.
+    // The shell's command line must not contain "raftkv". Otherwise `pkill -f raftkv` would reach
+    // it, and look like a signal for the whole group.
     const shell = new Deno.Command("/bin/sh", {
       args: ["-c", SCRIPT, "signal-witness", ...signals],
       clearEnv: true,

@@ -6,7 +6,7 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, reasonOf } from "../failures.ts";
 import { MOMENT_HELP, momentIn, type Point, pointOf } from "../parse/moment.ts";
 
-/** Turns the audit on or off, and reads it. */
+/** The `raftkv audit` command, which turns audit logging on or off, and prints the audit log. */
 export const auditCommand: Command = {
   name: "audit",
   summary: "Record and show who changed what",
@@ -75,7 +75,7 @@ async function log(invocation: Invocation<never, "since">): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-/** Yields the log from its first line that is not before a point. */
+/** Yields the audit log, starting with the first line at or after a revision or time. */
 async function* linesSince(point: Point, log: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const isReached = (line: string) =>
     "revision" in point

@@ -55,7 +55,7 @@ async function enable(invocation: Invocation): Promise<ExitCode> {
   }
   await using root = connectFor(invocation, { token });
   await output.track(root.auth.configure({ enabled: true }));
-  // Anybody could create tokens until now.
+  // List the tokens for the operator to check, because anybody could create one until now.
   const names = (await root.auth.tokens()).map(({ name }) => name);
   const text = `authentication is enabled; tokens: ${names.join(", ") || "none"}`;
   await (token === undefined

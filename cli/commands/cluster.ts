@@ -10,7 +10,7 @@ import { CommandFailure } from "../failures.ts";
 import { checkNotInProject, nodesBelow } from "./cluster/node_directories.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
-/** Starts nodes, waits for a leader, and keeps them running until it is stopped. */
+/** Starts the nodes, waits for a leader, and keeps the nodes running until the command is stopped. */
 export const clusterCommand: Command = defineCommand({
   name: "cluster",
   summary: "Run a cluster of three nodes on this machine",
@@ -47,7 +47,8 @@ async function cluster(
 ): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   const { readMemoryLimits } = await import("@raftkv/server/memory");
-  // The task finds the same cluster from every folder.
+  // Under `deno task`, the default data directory is in the project's folder, so that the task
+  // finds the same cluster from every folder.
   const project = context.projectDirectory;
   let plan = planCluster({
     nodes: flags.get("nodes"),
@@ -113,7 +114,7 @@ function after(delayMs: number, callback: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
-/** Adds to a node's message that the port is in use how to choose another one. */
+/** Appends advice about `--ports` to a node's message that its port is taken. */
 function advised(message: string): string {
   return message.endsWith(": The port is taken")
     ? `${message}; choose others with --ports`

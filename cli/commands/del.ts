@@ -53,7 +53,7 @@ export const delCommand: Command = defineCommand({
 async function del(invocation: Invocation<"dry-run" | "prefix" | "yes">): Promise<ExitCode> {
   const { positionals, flags, output } = invocation;
   const isPrefix = flags.has("prefix");
-  // An unset variable of the shell must not empty the store.
+  // An empty prefix, as from an unset shell variable, must not delete the whole store.
   if (isPrefix && positionals.includes("")) {
     throw new UsageError("Cannot use --prefix: It is empty");
   }
@@ -80,8 +80,8 @@ async function del(invocation: Invocation<"dry-run" | "prefix" | "yes">): Promis
 }
 
 /**
- * Warns of two keys that look like a range of etcdctl, which would keep the second. A person is asked,
- * and a script continues.
+ * Warns if exactly two keys are given and other keys lie between them. etcdctl would take them as a
+ * range, and keep the second key. A person must confirm; a script only gets a note.
  *
  * @throws {CommandFailure} if the person does not agree
  */
@@ -143,7 +143,10 @@ async function deleteInTxn(
   return { deleted: results.reduce((sum, { deleted }) => sum + deleted, 0), revision };
 }
 
-/** Reads the keys and the state of the history. The modules would slow down the start of every command. */
+/**
+ * Measures the deletion, and starts the check of whether it can be undone. The modules are imported
+ * here because they would slow down the start of every command.
+ */
 async function prepare(invocation: Invocation, client: Client, prefixes: readonly string[]) {
   const { measureDeletion } = await import("../bulk/footprints.ts");
   const { UndoCheck } = await import("../bulk/undo_check.ts");
@@ -178,7 +181,7 @@ async function deletePrefixes(
   return EXIT.ok;
 }
 
-/** Returns null if the keys are too many for one transaction. */
+/** Deletes the prefixes in one transaction. Returns null if there are too many keys for that. */
 async function deleteAtOnce(
   client: Client,
   prefixes: readonly string[],
@@ -201,7 +204,10 @@ function isTooLarge(error: unknown): boolean {
   return error instanceof KvError && error.code === "range_too_large";
 }
 
-/** A bound of a batch is UTF-8 of at most 2,048 bytes, and some keys of etcd have none between them. */
+/**
+ * The error for keys that cannot be split into batches. The bounds of a batch must be UTF-8 of at
+ * most 2,048 bytes, and there may be no such bound between keys written through etcd's API.
+ */
 const INSEPARABLE =
   "Too many of the remaining keys are not UTF-8, or differ only after 2,048 bytes; " +
   "delete them through etcd's API, as with etcdctl del --prefix";

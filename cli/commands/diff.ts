@@ -63,7 +63,11 @@ interface Comparison {
 
 type Difference = readonly [before: StoredEntry | undefined, after: StoredEntry | undefined];
 
-/** Compares the lists of a small range. In a large one, reads only the keys that a node names. */
+/**
+ * Yields the keys that differ between two revisions. For a small prefix it lists both revisions.
+ * For a large one it asks a node which keys changed and reads only those, or else falls back to the
+ * lists.
+ */
 async function* differences(client: Client, comparison: Comparison): AsyncGenerator<Difference> {
   const { prefix, revisions } = comparison;
   const from = Math.min(...revisions);
@@ -88,7 +92,7 @@ async function* differences(client: Client, comparison: Comparison): AsyncGenera
   }
 }
 
-/** Lists both revisions page by page. */
+/** Yields the keys that differ between two revisions, by listing both page by page. */
 async function* compareLists(
   client: Client,
   { prefix, revisions }: Comparison,

@@ -25,7 +25,8 @@ export const electCommand: Command = defineCommand({
     { line: "raftkv elect cron host-1 -- ./cron.sh", meaning: "Run cron.sh on one host at a time" },
     { line: "raftkv elect cron", meaning: "Show who is elected" },
   ],
-  // Without a program, only the reader could learn that it is held.
+  // Without a program, the output is the only way to learn the result, so the command ends if
+  // nobody reads it.
   job: ({ positionals }) => positionals.length > 2 ? "change" : "print",
   run: elect,
 });

@@ -58,7 +58,7 @@ async function exportPairs(invocation: Invocation<"stale", "at" | "database">): 
     count++;
     return pairLine(entry);
   };
-  // A reader that takes nothing must not keep the command from ending.
+  // Ctrl-C must end the command even while a write is blocked by a reader that has stalled.
   await Promise.race([
     anyAborted(stop.signal),
     writePages(invocation, {

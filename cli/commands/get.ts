@@ -75,7 +75,7 @@ function describe(pair: Pair, sink: Sink): string {
   return [head, ...hexdump(bytes, columns)].join("\n");
 }
 
-/** Returns the failure of a command whose key does not exist, now or at the value of `--at`. */
+/** Returns the error for a key that does not exist. `at` is the value of `--at`, if it was given. */
 export function notFound(key: string, at?: string): CommandFailure {
   const when = at === undefined ? "" : ` (with --at ${printableKey(at)})`;
   return new CommandFailure(`No such key: ${printableKey(key)}${when}`, {

@@ -74,7 +74,8 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
   const json = nodes.map((node) => ({ ...node, comparison: compared?.comparison }));
   await output.result({ json, text: lines.join("\n") });
   for (const reason of reasons) await output.note(`cannot look for findings: ${reason}`);
-  // A split that is found elsewhere must not fail the probe of a sound node.
+  // Only the given endpoints count here: a split that involves other nodes must not fail the probe
+  // of a healthy node.
   const [split] = splitsIn(views);
   if (split?.kind === "stores") throw differentClusters(split);
   if (comparison instanceof CommandFailure) throw comparison;
@@ -102,7 +103,10 @@ function describeFinding({ level, problem, remedy, since }: Finding, style: Styl
   return `${label}: ${problem}${onset}\n  ${remedy}`;
 }
 
-/** Returns the failure that a client with all the endpoints would get. */
+/**
+ * Returns the `different_clusters` error for endpoints that belong to different stores, as a client
+ * that used all of them would get it.
+ */
 function differentClusters({ sides }: Split): CommandFailure {
   const one = sides[0]![0]!;
   const other = sides[1]![0]!;

@@ -71,7 +71,7 @@ async function history(
   return EXIT.ok;
 }
 
-/** Returns 0 if the whole history is later than the moment. */
+/** Returns the first revision that `--since` includes; 0 if the history begins after that time. */
 async function firstRevisionSince(
   client: Client,
   since: Moment,
@@ -103,5 +103,8 @@ function lineOf(
   return sink.isTerminal ? shortened(line, Math.max(sink.columns, key.length + COLUMNS_MIN)) : line;
 }
 
-/** Room for the time, the revision and the beginning of a value. */
+/**
+ * The minimum width of a line apart from its key: enough for the time, the revision and the start
+ * of a value.
+ */
 const COLUMNS_MIN = 64;

@@ -89,7 +89,7 @@ async function importFile(
   const format = formatAmong(FORMAT_NAMES, flags.get("format"));
   const skip = countIn(flags, "skip") ?? 0;
   const prefix = flags.get("prefix") ?? "";
-  // An unset variable of the shell must not mean the top of the store.
+  // An empty prefix, as from an unset shell variable, must not import at the root of the store.
   if (flags.get("prefix") === "") throw new UsageError("Cannot use --prefix: It is empty");
   if (isServerUrl(path)) {
     if (prefix !== "") {
@@ -147,16 +147,19 @@ async function importDenoKv(
   return await importDatabase(invocation, location);
 }
 
-/** An input to store. */
+/** An opened input, with the options for importing it. */
 interface Source {
   readonly input: Input;
-  /** Reads it again from its start; null for a pipe. */
+  /** Opens the input again from its start; null for a pipe. */
   readonly reopen: (() => Promise<Input>) | null;
   readonly skip: number;
   readonly signal: AbortSignal;
 }
 
-/** Begins the check of the history. Only a person who can be asked waits for a second pass. */
+/**
+ * Starts the check of whether the import can be undone. Measuring the input takes an extra pass, so
+ * that is done only if a person can be asked to confirm.
+ */
 async function checkHistory(invocation: Invocation<"yes">, client: Client, source: Source) {
   const { UndoCheck } = await import("../bulk/undo_check.ts");
   const { input, reopen, signal } = source;
@@ -230,7 +233,7 @@ async function store(invocation: Invocation<"yes">, source: Source): Promise<Exi
     text: `${text}, read as ${format}${describeLeased(leased)}`,
   });
   if (replaced > 0) {
-    // The writer for etcd's API does not count.
+    // Values replaced through etcd's API are not counted.
     const bound = etcd === undefined ? "" : "at least ";
     await output.note(`replaced ${bound}${counted(replaced, "value")}`);
   }

@@ -64,12 +64,12 @@ export async function noteWildcard(output: Output, prefix: string): Promise<void
   await output.note(`no key starts with ${printableKey(prefix)}: * is no wildcard here; ${way}`);
 }
 
-/** The number of keys in a request: few enough for memory, enough to hide the round trips. */
+/** The number of keys per request: few enough to bound memory, and enough to hide the round trips. */
 const PAGE_KEYS = 500;
 
 /**
- * Writes a line for each key that starts with the first argument, for at most `countMax` keys. Returns
- * their number.
+ * Prints a line for each key that starts with the command's first argument, up to `countMax` keys.
+ * Returns the number of keys printed.
  */
 export async function writePages<Item>(
   invocation: Invocation<"stale", "at">,

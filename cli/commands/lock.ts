@@ -42,7 +42,8 @@ export const lockCommand: Command = defineCommand({
       meaning: "Skip it if the lock is held",
     },
   ],
-  // Without a program, only the reader could learn that it is held.
+  // Without a program, the output is the only sign that the lock is held, so the command ends if
+  // nobody reads it.
   job: ({ positionals }) => positionals.length > 1 ? "change" : "print",
   run: lock,
 });

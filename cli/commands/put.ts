@@ -94,7 +94,7 @@ function slipIn(
   if (given === "-" && value === "") {
     return "standard input was empty, so the value is empty; without the -, put refuses empty input";
   }
-  // Consul and curl read the file.
+  // Consul and curl would read the file for `@FILE`.
   if (!given.startsWith("@")) return null;
   return "the value was stored literally, including its @; " +
     "to store a file, use raftkv put KEY --file FILE";
@@ -141,7 +141,8 @@ async function valueOf(
   const source = path ?? "-";
   try {
     const bytes = await readInput(invocation.context, source);
-    // An unset variable of the shell must not empty the key.
+    // A missing VALUE, as from an unset shell variable, must not overwrite the key with an empty
+    // value.
     if (isImplicit && bytes.length === 0) throw new UsageError(NO_VALUE);
     // In a loop over a file, an unset variable makes the command take the rest of that file.
     if (isImplicit) {

@@ -16,7 +16,10 @@ import { connectWaiting } from "../waiting_client.ts";
 import { checkUntil, parseCheck } from "./register/check.ts";
 import { Listing } from "./register/listing.ts";
 
-/** Lists a program for service discovery. */
+/**
+ * The `raftkv register` command, which keeps a key in the store for service discovery while a
+ * program runs.
+ */
 export const registerCommand: Command = defineCommand({
   name: "register",
   summary: "Keep a key in the store while a program runs",
@@ -70,7 +73,8 @@ async function register(
   const ttl = secondsIn(flags, "ttl");
   const check = parseCheck(flags.get("check"));
   const timeoutMs = timeoutMsOf(invocation);
-  // It listens to the end, so that a late signal does not prevent the deletion of the key.
+  // Listen for signals until the command ends, so that a late one does not prevent the deletion of
+  // the key.
   using stop = stopSignal(context, { holdsKey: true });
   const mustWait = new AbortController();
   await using waiting = connectWaiting(invocation, {
@@ -96,7 +100,8 @@ async function register(
     return EXIT.ok;
   }
 
-  // A checked key is written only after the start. Until then, a read shows a wrong token.
+  // With `--check`, the key is written only after the program has started, so use a read to detect
+  // a wrong token before that.
   const accepted = check === null
     ? listing.first
     : client.get(key, { signal: listing.closed, timeoutMs: Infinity });

@@ -10,7 +10,10 @@ import { sizeOfText } from "../sources/stored_form.ts";
 import { supervise } from "../supervise.ts";
 import { namesOf } from "../terminal/names.ts";
 
-/** The variables with which a program could sign in. A certificate may be bound to a token. */
+/**
+ * The variables that the program does not inherit, because it could authenticate with them. They
+ * include the client certificate, which may be bound to a token.
+ */
 const CREDENTIALS: readonly string[] = [
   "RAFTKV_TOKEN",
   "RAFTKV_ACCESS_TOKEN",
@@ -20,7 +23,7 @@ const CREDENTIALS: readonly string[] = [
   "RAFTKV_CLIENT_KEY",
 ];
 
-/** Linux starts no program with a longer one. */
+/** The maximum size of `NAME=value`. Linux refuses to start a program with a longer variable. */
 const VARIABLE_BYTES_MAX = 131_071;
 
 const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
@@ -57,7 +60,7 @@ export const runCommand: Command = defineCommand({
 
 async function run(invocation: Invocation, prefix: string): Promise<number> {
   const program = programIn(invocation, ["PREFIX"]);
-  // An unset variable of the shell must not mean the whole store.
+  // An empty prefix, as from an unset shell variable, must not mean the whole store.
   if (prefix === "") throw new UsageError("Cannot use an empty PREFIX");
   const defaults = await readVariables(invocation, prefix);
   return await supervise(invocation.context, program, { defaults, withheld: CREDENTIALS });
@@ -96,7 +99,7 @@ function lacksSlash(prefix: string, settings: readonly Setting[]): boolean {
   return settings.some(({ name }) => name.startsWith("/"));
 }
 
-/** Returns the reason why a key is no variable; null if it is one. */
+/** Returns why a key is not passed to the program as a variable; null if it is passed. */
 function refusalOf({ name, text, isNull }: Setting, { context }: Invocation): string | null {
   if (!VARIABLE_NAME.test(name)) return "whose name cannot be that of a variable";
   // Windows ignores the case of names.

@@ -73,7 +73,10 @@ async function search(
   return EXIT.ok;
 }
 
-/** Also finds a key by its full name, unless the node is of an earlier release. */
+/**
+ * Requests one page of matches with `wholeKey`, so that the text may also match the full name of a
+ * key. It retries without that option if a node of an earlier release rejects it.
+ */
 async function searchPage(client: Client, options: Parameters<Client["search"]>[0]) {
   try {
     return await client.search({ ...options, wholeKey: true });

@@ -61,7 +61,10 @@ export const serveCommand: Command = defineCommand({
 
 type World = Pick<Invocation, "output" | "context">;
 
-/** Stays after a wrong command line, which a restart would not repair either. */
+/**
+ * With `--stay`, reports a usage error and waits to be stopped, because a restart would fail the
+ * same way.
+ */
 async function stayAfterWrongLine(world: World, failure: unknown): Promise<ExitCode> {
   const { promise: stopped, resolve } = Promise.withResolvers<void>();
   const unlisten = world.context.onStop(() => resolve(), { isServer: true });
@@ -91,7 +94,10 @@ async function stay(
   return exitCode;
 }
 
-/** Whether the process must leave the data directory to another command, such as `raftkv recover`. */
+/**
+ * Whether `--pause` or `RAFTKV_PAUSE` is on. No node starts then, so that another command such as
+ * `raftkv recover` can use the data directory.
+ */
 function isPaused({ flags, context }: Invocation<never, "pause">): boolean {
   const flag = flags.get("pause");
   const text = flag ?? context.env("RAFTKV_PAUSE") ?? "off";
@@ -124,7 +130,10 @@ async function waitForReader(write: Promise<unknown>): Promise<void> {
 /** Loads the server when needed: `raftkv get` starts faster without it. */
 const loadServer = () => import("@raftkv/server");
 
-/** The server names its settings only at run time, so the compiler accepts any flag with a value. */
+/**
+ * Returns the flags of `serve`. The names of the settings are known only at run time, so the
+ * compiler accepts any name of a flag with a value.
+ */
 async function serveFlags() {
   const { NODE_SETTINGS } = await loadServer();
   const settings = NODE_SETTINGS.filter((setting) => setting.isSecret !== true);
@@ -168,7 +177,8 @@ async function serve(
   const log = new NodeLog(invocation);
   const stop = Promise.withResolvers<"stop">();
   const unlisten = invocation.context.onStop((reason) => {
-    // Signals of a terminal reach all its processes: the supervisor decides, and ends the input.
+    // A terminal sends its signals to all its processes. A supervised node ignores them, and leaves
+    // it to the supervisor to stop it by closing its input.
     if (!isSupervised || reason === "terminate") stop.resolve("stop");
   }, { isServer: true });
   if (isSupervised) inputEnd(invocation).then(() => stop.resolve("stop"));
@@ -184,7 +194,8 @@ async function serve(
     return EXIT.ok;
   } catch (error) {
     const { exitFailureOf } = await import("./serve/exit_failure.ts");
-    // The user of a supervisor has not written the node's flags.
+    // Under a supervisor the user did not write the node's flags, so the message does not name
+    // them.
     const failure = exitFailureOf(error, isSupervised ? null : sources);
     const exitCode = failure instanceof UsageError ? EXIT.usage : failure.exitCode;
     if (isSupervised) {
@@ -263,6 +274,6 @@ async function inputEnd({ context }: Invocation): Promise<void> {
   try {
     for await (const _ of context.stdin);
   } catch {
-    // A broken pipe means the same as its end.
+    // A broken pipe counts as the end of the input.
   }
 }

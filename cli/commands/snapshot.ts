@@ -140,7 +140,7 @@ export const snapshotCommand: Command = {
   ],
 };
 
-/** Fails unless every endpoint writes a snapshot. */
+/** Makes each endpoint write a snapshot. The exit code is 1 unless all of them do. */
 async function take(invocation: Invocation): Promise<ExitCode> {
   const nodes = await requestEach(invocation, (client) => client.takeSnapshot());
   const lines = nodes.map((node) =>

@@ -94,7 +94,10 @@ function skewLines({ nodes, nodeId }: ClusterStatusAnswer): readonly string[] {
   );
 }
 
-/** Every release that reports a cluster version supports this one. */
+/**
+ * Every release that reports a cluster version supports this version, so a cluster stays below it
+ * only if its upgrade is held back.
+ */
 const VERSION_UNPOSTPONED_MIN = 3;
 
 /** Names the members that an upgrade of the cluster version waits for. */
@@ -121,7 +124,11 @@ function machineLines({ machineVersion, leaderId, nodes }: ClusterStatusAnswer):
     : [`${line}; version ${newest} waits for ${awaited.join(", ")}`];
 }
 
-/** Names the healed members while a release without healing, which knows no id by its name, can return. */
+/**
+ * Warns about members that have healed, as long as the cluster version still allows a downgrade to
+ * a release without `--heal`. Such a release does not match the member's name in `--id` to its new
+ * id.
+ */
 function wayBackLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer): readonly string[] {
   if (clusterVersion === undefined || leaderId === null) return [];
   if (clusterVersion >= VERSION_UNPOSTPONED_MIN) return [];

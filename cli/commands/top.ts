@@ -33,13 +33,16 @@ export const topCommand: Command = defineCommand({
 
 type Load = TypeOf<"ClientLoad">;
 
-/** The response of a node. One that gives no counts may still name the members. */
+/**
+ * One node's client counts and member list. A node that reports no counts may still list the
+ * members.
+ */
 interface Reply {
   readonly counts: ResponseOf<"clients"> | KvError;
   readonly members: readonly MemberJson[];
 }
 
-/** A node whose clients the sum lacks. */
+/** A node that reported no counts, so that the totals lack its clients. */
 interface Missing {
   readonly endpoint: string;
   readonly error: string;
@@ -108,7 +111,10 @@ function missingOf(result: NodeResult<Reply>): readonly Missing[] {
 
 const LACKS_ROUTE = "It does not count clients: it runs an older release, or its own state machine";
 
-/** Returns the failure of a run without any counts. That of a node which has responded says most. */
+/**
+ * Returns the error to report if no node gave counts. It prefers one that is not retryable, because
+ * that comes from a node which has responded.
+ */
 function failureOf(results: readonly NodeResult<Reply>[]): Error {
   const errors = results.flatMap((result) =>
     "counts" in result && result.counts instanceof KvError ? [result.counts] : []
@@ -118,7 +124,10 @@ function failureOf(results: readonly NodeResult<Reply>[]): Error {
   return new CommandFailure(`Cannot ask a node: ${LACKS_ROUTE}`, { code: error.code });
 }
 
-/** Adds up the rows of each client. The busiest comes first, and the sum of others last. */
+/**
+ * Adds up each client's rows from all nodes. The busiest client comes first, and the row for all
+ * others last.
+ */
 function sumOf(rows: readonly Load[]): readonly Load[] {
   const groups = Map.groupBy(rows, ({ kind, name }) => `${kind} ${name}`);
   const sums = [...groups.values()].map((group): Load => {

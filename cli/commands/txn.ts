@@ -75,7 +75,10 @@ function binaryPairsIn(response: unknown): readonly Pair[] {
 
 const BRANCHES: ReadonlySet<string> = new Set(["compare", "success", "failure"]);
 
-/** Returns a condition or operation with its exact JSON; its result is the unchanged response. */
+/**
+ * Wraps the JSON text of a condition or operation so that it is sent unchanged. Its result is the
+ * node's raw response.
+ */
 function operationOf(json: string): TxnOperation<unknown> {
   const fields = new RawValue(json) as object as Readonly<Record<string, unknown>>;
   return { json: fields, read: (response: unknown) => response };

@@ -85,7 +85,8 @@ async function watch(
     signal: stop.signal,
   };
   try {
-    // A watch waits through any outage. At the start, a wrong address is more likely.
+    // A running watch waits through any outage. At the start a failure more likely means a wrong
+    // address, so check once.
     await client.health({ signal: stop.signal });
     notes.start();
     const keys = key === undefined

@@ -17,18 +17,27 @@ import { saysRefused } from "../failures.ts";
 import { proxyHint, type ReadVariable } from "./proxies.ts";
 import type { ClientCredentials } from "./credentials.ts";
 
-/** The nodes of a client, and the callbacks that report problems. */
+/**
+ * The options of {@linkcode clientTransport}: endpoints, credentials, and callbacks that report
+ * problems.
+ */
 export interface TransportHost extends ClientCredentials {
   readonly endpoints: readonly string[];
   /** Reads a variable of the environment. */
   readonly env: ReadVariable;
   /** Called once if all endpoints refuse connections. */
   readonly onAllRefused: () => void;
-  /** Called with a possible reason of the next failure; empty if none is known. */
+  /**
+   * Called with a hint to show if the current request fails, such as a proxy or TLS problem; empty
+   * if there is none.
+   */
   readonly onHint: (hint: string) => void;
 }
 
-/** Returns the options of the client that connect it to the nodes. */
+/**
+ * Returns the `fetch` and WebSocket options for a command's client. They bypass proxies for this
+ * machine, use the command's certificates, and diagnose failed connections.
+ */
 export function clientTransport(
   host: TransportHost,
 ): Required<Pick<ConnectOptions, "fetch" | "fetchOnce" | "webSocket" | "onClose" | "token">> & {
@@ -85,7 +94,10 @@ export function clientTransport(
   };
 }
 
-/** Connections to this machine that use no proxy, and those with the certificates of the command. */
+/**
+ * A cache of HTTP clients by origin. Plain connections to this machine bypass any proxy, and TLS
+ * connections use the command's certificates.
+ */
 export class DirectConnections {
   readonly #ways = new Map<string, DirectWay>();
   readonly #tls: ClientCredentials["tls"];
@@ -109,7 +121,10 @@ export class DirectConnections {
   }
 }
 
-/** Returns connections with TLS and HTTP/1.1: Deno keeps a silent HTTP/2 connection after a timeout. */
+/**
+ * Returns an HTTP client for TLS. It uses HTTP/1.1, because Deno keeps an unresponsive HTTP/2
+ * connection after a timeout.
+ */
 function secureWay({ ca, ...own }: ClientCredentials["tls"] = {}): DirectWay {
   const caCerts = ca === undefined ? [] : [ca];
   const client = Deno.createHttpClient({ ...own, caCerts, http2: false });
@@ -131,7 +146,10 @@ async function isNode(endpoint: string, get: (url: string) => Promise<Response>)
   return response.status !== 404;
 }
 
-/** Returns the failure of a request whose endpoint has a wrong path, which a node cannot know. */
+/**
+ * Returns the error response for an endpoint URL with a wrong path. The node cannot diagnose this
+ * itself.
+ */
 function wrongPath(endpoint: string): Response {
   const { origin, pathname } = new URL(endpoint);
   return finalFailure(
@@ -150,7 +168,7 @@ function originOf(url: string): string {
   return URL.parse(url)?.origin ?? url;
 }
 
-/** Failures of a handshake that a retry would meet again. */
+/** Matches the TLS handshake errors that a retry would not fix. */
 const TLS_FAILURE =
   /invalid peer certificate: .*|received corrupt message of type (?:InvalidContentType|HandshakePayloadTooLarge)/;
 

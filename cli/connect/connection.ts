@@ -18,10 +18,13 @@ import { printable } from "../terminal/printable.ts";
 /** The addresses of `raftkv cluster`. */
 const ENDPOINTS_DEFAULT: readonly string[] = ["localhost:8001", "localhost:8002", "localhost:8003"];
 
-/** Shorter than the client's default, because a person waits. */
+/** The default of `--timeout`. It is shorter than the client's default, because a person is waiting. */
 const TIMEOUT_MS_DEFAULT = 5_000;
 
-/** For a change of many keys, which an election or a slow moment should not leave half done. */
+/**
+ * The default of `--timeout` for a change of many keys, which an election or a brief slowdown
+ * should not leave half done.
+ */
 const TIMEOUT_MS_BULK = 30_000;
 
 /**
@@ -73,20 +76,23 @@ export function connectFor(invocation: Invocation, options: ClientOptions = {}):
   return asUsage(() => connect(connectOptionsOf(invocation, options)));
 }
 
-/** The notes of a command that waits through outages. */
+/** Prints why a long-running command is waiting during an outage. */
 export interface OutageNotes {
-  /** The option of {@linkcode connectFor}. */
+  /** The callback to pass as `onError` to {@linkcode connectFor}. */
   readonly onError: (error: Error) => void;
   /** Turns the notes on. Until then, a failure ends the command, which names the cause. */
   start(): void;
 }
 
-/** Tells why a command waits. */
+/** Prints a note with the error that the client is retrying. */
 export function noteWait({ output }: Invocation, { message }: Error): void {
   void output.note(`still trying: ${printable(message)}`);
 }
 
-/** Returns the notes that tell why a command waits. */
+/**
+ * Returns an `onError` callback that prints why the command is waiting, once `start` has been
+ * called.
+ */
 export function outageNotes(invocation: Invocation): OutageNotes {
   let hasStarted = false;
   return {
@@ -100,7 +106,10 @@ export function outageNotes(invocation: Invocation): OutageNotes {
 /** The response of one node, or the reason why there is none. */
 export type NodeResult<T> = { readonly endpoint: string } & (T | { readonly error: string });
 
-/** Sends a request to each endpoint separately, or to each of other URLs. */
+/**
+ * Sends a request to each of `urls` separately, by default the command's endpoints, and returns
+ * each response or error.
+ */
 export function requestEach<T>(
   invocation: Invocation,
   request: (client: ConnectedClient) => Promise<T>,
@@ -128,11 +137,11 @@ export function requestEach<T>(
   );
 }
 
-/** The choices of a command that override its flags. */
+/** The options with which a command adjusts its client. */
 interface ClientOptions {
   readonly token?: string | undefined;
   readonly isLong?: boolean;
-  /** Whether it changes many keys, and so waits longer for each request. */
+  /** Whether the command changes many keys, and so has a longer default timeout for each request. */
   readonly isBulk?: boolean;
   /** Whether the client begins with the first endpoint instead of a random one. */
   readonly isInOrder?: boolean;
@@ -176,7 +185,7 @@ async function noteRefusal(
   { endpoints, timeoutMs }: { readonly endpoints: readonly string[]; readonly timeoutMs: number },
 ): Promise<void> {
   if (invocation.context.env("ETCDCTL_ENDPOINTS") !== undefined) {
-    // It may name another cluster than the user has in mind.
+    // A user of etcdctl may expect this variable to select the cluster.
     await invocation.output.note("ETCDCTL_ENDPOINTS is ignored: set RAFTKV_ENDPOINTS instead");
   }
   await invocation.output.note(

@@ -12,7 +12,7 @@ export interface ClientCredentials {
 }
 
 /**
- * Reads the credentials.
+ * Reads the token and the certificates that the command's flags and variables name.
  *
  * @throws {UsageError} if a file cannot be used
  */
@@ -21,7 +21,8 @@ export function credentialsOf(invocation: Invocation): ClientCredentials {
 }
 
 /**
- * Returns the source of a command's token: for a file, a function that reads it again.
+ * Returns the token for the client. If it comes from a file, returns a function that rereads the
+ * file, so that a long command picks up a new token.
  *
  * @param token The token that the command has read at its start.
  */
@@ -37,7 +38,7 @@ export function tokenSourceOf(invocation: Invocation, token: string): TokenSourc
   };
 }
 
-/** The flags that name an authority, a client certificate and its key. */
+/** The names of the flags for a CA certificate, a client certificate and its key. */
 type TlsFlags<Name extends string> = readonly [
   ca: Name | CommonOption,
   cert: Name | CommonOption,
@@ -78,8 +79,8 @@ export function hasCertificates(invocation: Invocation): boolean {
 }
 
 /**
- * Returns the token in the environment, or an empty text. For the program of `raftkv lock`, RAFTKV_TOKEN
- * is the fencing token, and the access token has moved to another variable.
+ * Returns the access token in the environment, or an empty string. Under `raftkv lock`,
+ * `RAFTKV_TOKEN` holds the numeric fencing token, and the access token is in `RAFTKV_ACCESS_TOKEN`.
  */
 export function variableToken({ context }: Invocation): string {
   const given = context.env("RAFTKV_TOKEN")?.trim() ?? "";
@@ -91,7 +92,10 @@ function tokenOf(invocation: Invocation): string | undefined {
   return file === null ? variableToken(invocation) || undefined : readToken(file);
 }
 
-/** Returns the file of the token. A token in the environment wins over a file that is named there. */
+/**
+ * Returns the token file to use, or null. `--token-file` wins over a token in the environment,
+ * which wins over `RAFTKV_TOKEN_FILE`.
+ */
 function tokenFileOf(invocation: Invocation) {
   const isInVariable = variableToken(invocation) !== "" &&
     invocation.flags.get("token-file") === undefined;

@@ -15,7 +15,7 @@ const BATCH: BatchLimits<Entry> = {
   sizeOf: ({ key, value }) => key.length + value.length,
 };
 
-/** The destination of a copy, and its control. */
+/** The options of {@linkcode copy}. */
 export interface CopyOptions {
   readonly target: Target;
   /** Receives the progress. */
@@ -34,7 +34,7 @@ export async function copy(
   let count = 0;
   try {
     for await (const batch of batchesOfStream(source.entries(), BATCH)) {
-      // A file is read without a wait, in which Ctrl-C could arrive.
+      // Reading a file never yields to the event loop, so yield here to let Ctrl-C be handled.
       await setImmediate();
       signal.throwIfAborted();
       await target.store(batch);
@@ -52,7 +52,10 @@ export async function copy(
   }
 }
 
-/** Returns an error with the same code and outcome, whose message ends with the state of the move. */
+/**
+ * Returns an error with the same code and outcome, and with `state` appended to its message.
+ * `state` says how far the import or export got.
+ */
 export function moveFailure(error: unknown, state: string): Error {
   if (error instanceof DOMException && error.name === "AbortError") {
     return new CommandFailure(`Stopped; ${state}`, { code: "interrupted" });

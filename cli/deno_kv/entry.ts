@@ -11,11 +11,11 @@ export interface Entry {
   readonly key: string;
   readonly value: Uint8Array;
   readonly encoding: number;
-  /** The time at which it expires; 0 for never, or if the source does not say. */
+  /** The time at which the entry expires; 0 for never, or if the source does not say. */
   readonly expireAtMs: number;
 }
 
-/** A database to read. */
+/** A Deno KV database from which an import or export reads. */
 export interface Source {
   /** The number of entries, if it is known. */
   readonly size?: number;
@@ -25,7 +25,7 @@ export interface Source {
   entries(): Iterable<Entry> | AsyncIterable<Entry>;
 }
 
-/** A database to write. */
+/** A Deno KV database to which an import or export writes. */
 export interface Target {
   /** Stores all entries or none. */
   store(entries: readonly Entry[]): void | Promise<void>;
@@ -33,7 +33,7 @@ export interface Target {
 
 const KEY_COLUMNS_MAX = 200;
 
-/** Returns the key of an entry as a program writes it. */
+/** Formats the key of an entry as a program would write it, such as `["users", 1]`. */
 export function describeKey({ key }: Entry): string {
   return shortened(printParts(decodeKey(key)), KEY_COLUMNS_MAX);
 }

@@ -9,16 +9,19 @@ import { EXIT } from "../exit_code.ts";
 import { CommandFailure, reasonOf } from "../failures.ts";
 import type { Entry, Source } from "./entry.ts";
 
-/** The endings of a database and of its write-ahead log, which has the latest writes. */
+/**
+ * The file name suffixes of a SQLite database and of its write-ahead log, which has the latest
+ * writes.
+ */
 const SUFFIXES = ["", "-wal"];
 
 /** A row of the table `kv`. Files of early releases have no expiry. */
 type Row = { k: Uint8Array; v: Uint8Array; v_encoding: bigint; expiration_ms?: bigint };
 
 /**
- * Opens a file.
+ * Opens a temporary copy of a Deno KV SQLite file for reading.
  *
- * @throws {CommandFailure} if it is of another kind, damaged, or being written
+ * @throws {CommandFailure} if it is not such a file, corrupt, or being written
  */
 export async function openFileSource(path: string): Promise<Source & Disposable> {
   if (!(await Deno.stat(path)).isFile) {

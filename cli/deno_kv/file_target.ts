@@ -10,7 +10,10 @@ import type { Target } from "./entry.ts";
 const MESSAGE_COLUMNS =
   "id TEXT NOT NULL, data BLOB NOT NULL, backoff_schedule TEXT NOT NULL, keys_if_undelivered BLOB NOT NULL";
 
-/** Version 3 of the file format, after one write. Deno migrates it to any later version. */
+/**
+ * The tables of Deno KV's SQLite format in version 3, as they are after one write. Deno migrates
+ * them to any later version.
+ */
 const SCHEMA = `
   CREATE TABLE migration_state (k INTEGER NOT NULL PRIMARY KEY, version INTEGER NOT NULL);
   INSERT INTO migration_state VALUES (0, 3);
@@ -70,7 +73,10 @@ async function fillDatabase<T>(path: string, fill: (target: Target) => Promise<T
   }
 }
 
-/** SQLite would apply the log of an earlier database to the new one. */
+/**
+ * Throws if the file or its `-wal` file exists. SQLite would apply a leftover log to the new
+ * database.
+ */
 function checkIsFree(path: string): void {
   const taken = [path, `${path}-wal`].find((each) => existsSync(each));
   if (taken !== undefined) throw unwritable(path, `"${taken}" exists; name a new file`);

@@ -2,7 +2,7 @@
 
 import type { Flag } from "../flag.ts";
 
-/** The flag that names the cluster's side of a move. */
+/** The flag that selects the cluster's Deno KV database for an import or export. */
 export const DATABASE_FLAG = {
   name: "database",
   value: "NAME",

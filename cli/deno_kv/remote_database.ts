@@ -16,19 +16,22 @@ import { connectOptionsOf } from "../connect/connection.ts";
 import { asUsage } from "../failures.ts";
 import { durationMsIn } from "../parse/units.ts";
 
-/** The number of entries of any size that fit into a response. */
+/** The number of entries per read, which fit in one response however large they are. */
 const PAGE_SIZE = 100;
 
 /** The time limit of a request without `--timeout`: enough for a page of large values. */
 export const TIMEOUT_MS_DEFAULT: number = 30_000;
 
-/** The data paths of a database, which take and return encoded messages. */
+/**
+ * The `snapshot_read` and `atomic_write` endpoints of a KV Connect database. They take and return
+ * encoded messages.
+ */
 export interface DataPaths extends AsyncDisposable {
   read(message: Uint8Array): Promise<Uint8Array>;
   write(message: Uint8Array): Promise<Uint8Array>;
 }
 
-/** A database of the cluster, or of another server. */
+/** A Deno KV database that is read and written over KV Connect, in the cluster or on another server. */
 export class RemoteDatabase implements Source, Target, AsyncDisposable {
   readonly #paths: DataPaths;
 
@@ -82,7 +85,7 @@ export function databaseOf({ flags }: Invocation<never, "database">): string {
   return name;
 }
 
-/** Returns the data paths of a database of the cluster. */
+/** Returns the KV Connect read and write endpoints of one of the cluster's databases. */
 export function clusterPaths(invocation: Invocation, database: string): DataPaths {
   const timeoutMs = durationMsIn(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const options = connectOptionsOf(invocation, { isLong: true });

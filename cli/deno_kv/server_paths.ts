@@ -8,18 +8,21 @@ import { printable, shortened } from "../terminal/printable.ts";
 import { durationMsIn } from "../parse/units.ts";
 import { type DataPaths, TIMEOUT_MS_DEFAULT } from "./remote_database.ts";
 
-/** The time before its expiry at which the result of a metadata exchange is renewed. */
+/** How long before its token expires the metadata exchange of KV Connect is repeated. */
 const RENEWAL_MS = 60_000;
 const REASON_COLUMNS_MAX = 200;
 
-/** The result of a metadata exchange. */
+/** The endpoint and credentials that the metadata exchange of KV Connect has returned. */
 interface Access {
   readonly endpoint: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly expiresAtMs: number;
 }
 
-/** The data paths of the database at a URL, with the token in `DENO_KV_ACCESS_TOKEN`. */
+/**
+ * The read and write endpoints of a database on any KV Connect server. It authenticates with
+ * `DENO_KV_ACCESS_TOKEN`.
+ */
 export class ServerPaths implements DataPaths {
   readonly #url: string;
   readonly #token: string;
@@ -28,7 +31,7 @@ export class ServerPaths implements DataPaths {
   readonly #connections: DirectConnections;
   #access: Access | undefined;
 
-  /** @throws {UsageError} if the URL is none, or there is no token */
+  /** @throws {UsageError} if the URL is invalid, or there is no token */
   constructor(invocation: Invocation, { url, signal }: { url: string; signal: AbortSignal }) {
     if (!URL.canParse(url)) throw new UsageError(`Cannot use "${url}": It is not a URL`);
     this.#url = url;

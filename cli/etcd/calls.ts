@@ -1,6 +1,6 @@
 // The limits and the failures of calls over gRPC.
 
-/** The time limit of each call, and the signal that ends all. */
+/** The timeout of each gRPC call, and a signal that aborts all calls. */
 export interface CallLimits {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;

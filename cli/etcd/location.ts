@@ -17,7 +17,7 @@ export const ETCD_FLAGS = [
   { name: "etcd-key", value: "FILE", summary: "private key of the client certificate for etcd" },
 ] as const satisfies readonly Flag[];
 
-/** The name of one of those flags. */
+/** The name of one of {@linkcode ETCD_FLAGS}. */
 export type EtcdOption = OptionName<(typeof ETCD_FLAGS)[number]>;
 
 /** Returns the first flag for etcd on a command line, or undefined. */
@@ -38,7 +38,8 @@ export async function isEtcdServer(
   try {
     const signal = AbortSignal.timeout(timeoutMsOf(invocation));
     const response = await fetch(new URL("/version", url), { ...connections.to(url), signal });
-    // A node of RaftKV answers like etcd, but its values would lose their types on this way.
+    // A RaftKV node responds like etcd, but its values would lose their types if read through
+    // etcd's API.
     return (await response.text()).includes('"etcdserver"') && !response.headers.has("raftkv-node");
   } catch {
     return (invocation.context.env("DENO_KV_ACCESS_TOKEN") ?? "") === "";

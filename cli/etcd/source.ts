@@ -8,7 +8,10 @@ import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
 import { type CallLimits, hasStatus } from "./calls.ts";
 
-/** etcd counts all further keys for each page, so pages are large. */
+/**
+ * The limits of a page. etcd counts all remaining keys for each page that it returns, so pages
+ * should be large.
+ */
 const PAGE = { keysFirst: 16, keysMax: 10_000, bytes: 8 * 1_048_576 };
 
 const ADVICE: readonly (readonly [RegExp, string])[] = [
@@ -26,7 +29,7 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** The etcd at a URL, with the credentials of the command line. */
+/** Reads keys and leases from a running etcd, with the credentials from the command line. */
 export class EtcdSource implements Disposable {
   readonly #client: EtcdClient;
   readonly #user: readonly [name: string, password: string] | undefined;
@@ -80,7 +83,10 @@ export class EtcdSource implements Disposable {
     this.#client[Symbol.dispose]();
   }
 
-  /** Makes a call. It signs in when etcd asks for it: at first, and when the token has expired. */
+  /**
+   * Makes a call. If etcd demands a token, as it does at first and after the token has expired,
+   * this authenticates with `--user` and tries again.
+   */
   async #call<T>(call: () => Promise<T>): Promise<T> {
     try {
       return await call().catch(async (error) => {

@@ -14,7 +14,10 @@ import { type CallLimits, hasStatus } from "./calls.ts";
 const RETRY_MS = 100;
 const KEY_COLUMNS_MAX = 100;
 
-/** The nodes that the command line names. */
+/**
+ * Writes keys and leases through the cluster's etcd API, and fails over between the command's
+ * endpoints.
+ */
 export class EtcdTarget implements Disposable {
   /** The revision of the last write; 0 before the first. */
   revision = 0;
@@ -23,7 +26,7 @@ export class EtcdTarget implements Disposable {
   #current = 0;
 
   constructor(invocation: Invocation, limits: CallLimits) {
-    // Ctrl-C ends no write that is in flight: its outcome would be unknown.
+    // Ctrl-C must not abort a write that is in flight, because its outcome would then be unknown.
     const options = {
       ...credentialsOf(invocation),
       ...limits,
@@ -75,7 +78,10 @@ export class EtcdTarget implements Disposable {
     for (const client of this.#clients) client[Symbol.dispose]();
   }
 
-  /** Tries the nodes in turn. A write that takes effect twice stores the same again. */
+  /**
+   * Makes a call, and tries the nodes in turn after transient errors. Retrying is safe, because a
+   * write that is applied twice stores the same values.
+   */
   async #call<T>(call: (client: EtcdClient) => Promise<T>): Promise<T> {
     const { timeoutMs, signal } = this.#limits;
     const deadlineMs = performance.now() + timeoutMs;
@@ -96,12 +102,15 @@ export class EtcdTarget implements Disposable {
   }
 }
 
-/** Returns the beginning of a key, for people. */
+/** Formats a key for a message, truncated if it is long. */
 export function describeKey({ key }: EtcdPair): string {
   return shortened(printable(escapeBytes(toBinaryString(key))), KEY_COLUMNS_MAX);
 }
 
-/** Returns the failure of the command, with what was tried before the reason. */
+/**
+ * Converts the error of a call into a `CommandFailure`, with `what` before its message. An abort is
+ * returned unchanged.
+ */
 export function commandFailureOf(error: unknown, what = ""): unknown {
   if (error instanceof DOMException) return error;
   return new CommandFailure(what + printable(reasonOf(error)), {
@@ -110,7 +119,10 @@ export function commandFailureOf(error: unknown, what = ""): unknown {
   });
 }
 
-/** A call without a response has the same status as one that never got a connection. */
+/**
+ * Whether a failed write may have been applied. A call that lost its response has the same gRPC
+ * status as one that never connected, so only `ECONNREFUSED` in the message rules that out.
+ */
 function mayBeApplied(error: unknown): boolean {
   return isInDoubt(error) || hasStatus(error, "internal") ||
     (hasStatus(error, "unavailable") && !reasonOf(error).includes("ECONNREFUSED"));

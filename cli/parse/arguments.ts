@@ -21,7 +21,7 @@ import { adviceOnCommand, adviceOnOption } from "./foreign_habits.ts";
 
 /** A command line, split into the name of the command and the rest. */
 export interface SplitLine {
-  /** The name; undefined if there is none. */
+  /** The name of the command; undefined if the line has none. */
   readonly name: string | undefined;
   /** All other words. */
   readonly rest: readonly string[];
@@ -29,7 +29,7 @@ export interface SplitLine {
 
 /** The command that a line names. */
 export interface FoundCommand extends NamedCommand {
-  /** Present if it is a subcommand. */
+  /** The parent command, if this is a subcommand. */
   readonly parent?: Command;
 }
 
@@ -121,7 +121,10 @@ export async function parseLine(
   return { positionals: parent === undefined ? words : words.slice(1), flags: values };
 }
 
-/** Whether the arguments go beyond the `--` in the usage of a command. */
+/**
+ * Whether there are enough arguments to reach the `-- PROGRAM` part of the command's usage, so that
+ * an unknown flag may be meant for that program.
+ */
 function namesProgram(command: Command, words: readonly string[]): boolean {
   const usage = command.subcommands === undefined ? command.usage ?? "" : "";
   return usage.split(" ", words.length).some((word) => word.endsWith("--"));
@@ -170,7 +173,7 @@ export async function splitTimeWarning(
   return word === undefined ? null : `"${word}" is taken as an argument; ${QUOTE_TIME}`;
 }
 
-/** Whether a word looks like the rest of a time that lacks its quotes. */
+/** Whether a word looks like the end of a time that was not quoted, such as `ago`, `pm` or `days`. */
 function endsTime(word: string): boolean {
   return /^(?:ago|[ap]m|\d\d?:\d\d(?::\d\d)?)$/.test(word) ||
     word.length > 2 && parseDuration(`1 ${word}`) !== null;
@@ -245,7 +248,10 @@ export function parseSwitch(text: string, flag: string): boolean {
   throw new UsageError(`Flag ${flag} takes no value but true or false: "${text}"`);
 }
 
-/** Hides the dash of a negative number from the parser, behind a character that no argument has. */
+/**
+ * Prefixes a negative number with NUL, which no real argument contains, so that the parser does not
+ * take it for a flag.
+ */
 function masked(arg: string): string {
   return /^-\d/.test(arg) ? `\0${arg}` : arg;
 }

@@ -1,10 +1,10 @@
 // Parses dates and times of day as people and programs write them. `Date.parse` would guess at
 // `01/02/2027`, and take February 30.
 
-/** A time since 1970, or the reason why a text names none. */
+/** A time in milliseconds since 1970, or the reason why the text is ambiguous or in the future. */
 export type ParsedTime = { readonly timeMs: number } | { readonly fault: string };
 
-/** The parts of a date with its time, each from one word. */
+/** The parsed components of a date and time. */
 interface Parts {
   readonly daysAgo?: number;
   readonly year?: number;
@@ -19,7 +19,7 @@ interface Parts {
  * Parses a date, a time of day, or both. A date alone means its start, and a time alone is of today.
  * Returns null if the text is neither.
  *
- * @param now The present, in the zone of times that name none.
+ * @param now The current time. Its time zone is used if the text names none.
  */
 export function parseTime(text: string, now: Temporal.ZonedDateTime): ParsedTime | null {
   if (/^\d{1,2}[./-]\d{1,2}(?:[./-]\d{2,4})?\.?(?: |$)/.test(text)) {
@@ -33,7 +33,7 @@ export function parseTime(text: string, now: Temporal.ZonedDateTime): ParsedTime
   });
 }
 
-/** Returns null for the error with which Temporal refuses a date, a time or a zone. */
+/** Runs `read`, and returns null if Temporal rejects a date, a time or a zone. */
 function unlessInvalid<T>(read: () => T): T | null {
   try {
     return read();
@@ -52,7 +52,10 @@ function partsOfIso(text: string): Parts | null {
   return { year, month, day, ...clock, ...zone === undefined ? {} : { zone } };
 }
 
-/** Returns null if a word is unknown, or repeats a part. */
+/**
+ * Parses a date and time word by word. Returns null if a word is unknown, or gives a component
+ * twice.
+ */
 function partsOfWords(text: string): Parts | null {
   const words = text.toLowerCase()
     .replace(/ ([ap]m)\b/, "$1")
@@ -100,13 +103,16 @@ function clockIn(word: string): Parts | null {
   return { clock: Temporal.PlainTime.from(`${hour}`.padStart(2, "0") + (rest ?? ":00")) };
 }
 
-/** Takes no abbreviation but UTC and GMT: CST and IST have three meanings each. */
+/**
+ * Parses a time zone. The only abbreviations accepted are Z, UTC and GMT, because CST and IST have
+ * three meanings each.
+ */
 function zoneIn(word: string): Parts | null {
   if (word === "z" || word === "utc" || word === "gmt") return { zone: "UTC" };
   return /^[+-]\d\d(?::?\d\d)?$/.test(word) || /^[a-z]{1,12}\/./.test(word) ? { zone: word } : null;
 }
 
-/** A clock that is behind by less than this does not make a time of day the future. */
+/** A time of day may be this far in the future before it is rejected, to allow for a slow clock. */
 const FUTURE_MS_MAX = 5_000;
 
 function timeOf(parts: Parts, now: Temporal.ZonedDateTime): ParsedTime | null {
@@ -125,7 +131,8 @@ function timeOf(parts: Parts, now: Temporal.ZonedDateTime): ParsedTime | null {
     return { fault: "The clocks skip or repeat this time; add its offset, such as +01:00" };
   }
   const timeMs = zoned.epochMilliseconds;
-  // A slip of one minute must not mean a whole day earlier.
+  // Reject a future time rather than take it for yesterday: a typo of one minute must not mean a
+  // day earlier.
   return hasDate || timeMs <= now.epochMilliseconds + FUTURE_MS_MAX
     ? { timeMs }
     : { fault: "That is later today; put yesterday before it if you mean that" };

@@ -34,5 +34,5 @@ const FLAGS = [
 /** The flags that every command understands. */
 export const COMMON_FLAGS: readonly Flag[] = FLAGS;
 
-/** One of them, with its name as a type. */
+/** The type of one global flag, with its name as a literal type. */
 export type CommonFlag = (typeof FLAGS)[number];

@@ -8,7 +8,10 @@ export function splitAtDashes(
   return { before: args.slice(0, end), after: args.slice(end + 1) };
 }
 
-/** Returns the end of a message that asks for `--`; empty if the line has it. */
+/**
+ * Returns a hint that PowerShell may have dropped the `--`, to append to a message; empty if the
+ * line has a `--`.
+ */
 export function lostDashesHint(args: readonly string[]): string {
   return args.includes("--") ? "" : "; in PowerShell write '--', since npm's shim drops a bare --";
 }

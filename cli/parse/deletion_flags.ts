@@ -17,7 +17,8 @@ export function endsInSeparator(prefix: string): boolean {
  */
 export function asksToDelete(flags: FlagValues<"delete", "max-delete">, prefix: string): boolean {
   const mayDelete = flags.has("delete");
-  // An unset variable of the shell must not mean the whole store.
+  // This also rejects an empty prefix, as from an unset shell variable, which would mean the whole
+  // store.
   if (mayDelete && !endsInSeparator(prefix)) {
     throw new UsageError("Cannot use --delete: PREFIX must end in /, : or a full stop");
   }

@@ -1,18 +1,21 @@
-// Translates a command line of etcdctl. Only lines that the program refuses come here, so that no
-// habit changes the meaning of one of ours.
+// Translates an etcdctl command line into a raftkv one. Only lines that raftkv cannot parse get
+// here, so a translation never changes the meaning of a valid line.
 
 import { UsageError } from "../failures.ts";
 import { parseSwitch } from "./arguments.ts";
 import { COMMON_FLAGS } from "./common_flags.ts";
 import { type Habit, HABITS, PREFIX_ONLY, SHORT_FLAGS } from "./etcdctl_habits.ts";
 
-/** Commands on which a flag such as `--cert` would be meant for a server, not for our client. */
+/**
+ * The commands whose lines are never translated, because a flag such as `--cert` would be meant for
+ * a server rather than for the client.
+ */
 const WITHOUT_HABITS: readonly string[] = ["serve", "cluster", "proxy", "import"];
 
 /**
- * Returns our form of a line; null if it has no habit.
+ * Returns the raftkv form of an etcdctl command line; null if no translation rule applies.
  *
- * @throws {UsageError} with the answer to a habit that has no translation
+ * @throws {UsageError} with advice, for an etcdctl command or flag that has no translation
  */
 export function fromEtcdctl(args: readonly string[]): readonly string[] | null {
   const end = args.includes("--") ? args.indexOf("--") : args.length;
@@ -35,14 +38,14 @@ export function fromEtcdctl(args: readonly string[]): readonly string[] | null {
 
 /** A word, or a flag with its value. */
 interface Token {
-  /** Its arguments in the line. */
+  /** The arguments of the command line that make up this token. */
   readonly args: readonly string[];
   /** The long name of a flag, with its dashes; empty once a habit has translated it. */
   readonly flag?: string;
   readonly value?: string | undefined;
 }
 
-/** The parts of {@linkcode Habit.typed} or `means`. */
+/** Splits the `typed` or `means` pattern of a {@linkcode Habit} into its commands, flag and value. */
 function partsOf(text: string) {
   const start = text.includes("--") ? text.indexOf("--") : text.length;
   const [flag = "", value] = text.slice(start).split("=");
@@ -84,13 +87,13 @@ function wordsOf(tokens: readonly Token[]): readonly string[] {
   return tokens.flatMap((token) => token.flag === undefined ? token.args : []);
 }
 
-/** Returns the tokens after one habit. */
+/** Applies one translation rule, and returns the resulting tokens. */
 function applied(tokens: readonly Token[], habit: Habit): readonly Token[] {
   const typed = partsOf(habit.typed);
   const words = wordsOf(tokens);
   const path = typed.commands.find((each) => each.every((word, at) => word === words[at]));
   if (path === undefined) return tokens;
-  // That is a flag of ours.
+  // `raftkv watch` has its own `--key` flag.
   if (typed.flag === "--key" && words[0] === "watch") return tokens;
   const found = tokens.filter((token) => typed.flag !== "" && token.flag === typed.flag);
   const matches = found.filter((token) => hasValue(token, typed.value));
@@ -117,7 +120,10 @@ function applied(tokens: readonly Token[], habit: Habit): readonly Token[] {
   ];
 }
 
-/** Whether a flag has the value of a habit. A habit without one is a switch that is on. */
+/**
+ * Whether a flag has the value that a rule expects. A rule without a value matches a switch that is
+ * on.
+ */
 function hasValue({ flag = "", value }: Token, expected: string | undefined): boolean {
   if (VALUED_FLAGS.has(flag)) return expected === "*" || expected === value?.toLowerCase();
   return parseSwitch(value ?? "true", flag) === (expected !== "false");

@@ -1,10 +1,11 @@
-// The commands and flags of etcdctl 3.5 that this program lacks, each with its translation or an
-// answer. A habit is translated only if our form changes nothing that etcdctl would leave alone.
+// The commands and flags of etcdctl 3.5 that raftkv lacks, each with a translation or with advice.
+// One is translated only if the raftkv form changes nothing that etcdctl would leave alone.
 
 /**
- * One habit. `typed` has commands, separated by `|`, and at most one flag; a flag alone is of every
- * command. A value of `*` is any value. `means` has our command, our flag, or nothing if the flag
- * makes no difference here.
+ * A rule for one etcdctl command or flag. `typed` is the pattern to match: commands separated by
+ * `|`, and at most one flag. A flag alone matches in every command, and the value `*` matches any
+ * value. `means` is the raftkv command or flag to use instead, or empty to drop the flag. `answer`
+ * is the advice to print if there is no translation.
  */
 export type Habit =
   | { readonly typed: string; readonly means: string }
@@ -19,12 +20,15 @@ const PERMISSIONS = "raftkv role put NAME --read PREFIX --write PREFIX replaces 
 const ENDPOINTS = "name the nodes with --endpoints or RAFTKV_ENDPOINTS";
 const SORTED = "raftkv list sorts by ascending keys; sort the lines of raftkv list --json with jq";
 
-/** The answer to the deletion of a range. */
+/** The advice for a user who tries to delete a range of keys, as etcdctl can. */
 export const PREFIX_ONLY =
   "raftkv del --prefix PREFIX deletes many keys; for any other range, point " +
   "etcdctl at these nodes";
 
-/** The habits. A line takes them in this order, each under the command that it has by then. */
+/**
+ * The rules for etcdctl's commands and flags. They are applied in this order, each to the result of
+ * the earlier ones.
+ */
 export const HABITS: readonly Habit[] = [
   { typed: "alarm list", means: "health" },
   {

@@ -24,7 +24,10 @@ const COMMANDS: Advice = [
   [["subscribe", "psubscribe", "monitor"], "use raftkv watch PREFIX"],
 ];
 
-/** Each is a command of ours, and a flag of Consul or an argument of Redis. */
+/**
+ * Advice for options of other tools. Each pattern is a raftkv command, followed by a Consul flag or
+ * a Redis argument.
+ */
 const OPTIONS: Advice = [
   [["get recurse"], "use raftkv list PREFIX"],
   [["list recurse"], "leave it out, since raftkv list reads all levels"],
@@ -36,12 +39,18 @@ const OPTIONS: Advice = [
   [["put nx"], IF_ABSENT],
 ];
 
-/** Returns our form of a command of another store. */
+/**
+ * Returns advice on what to use instead of a `consul` or `redis-cli` command; undefined if there is
+ * none.
+ */
 export function adviceOnCommand(name: string): string | undefined {
   return lookUp(COMMANDS, name);
 }
 
-/** Returns our form of a flag or an argument that another store has for one of our commands. */
+/**
+ * Returns advice on what to use instead of a `consul` flag or a `redis-cli` argument that was given
+ * to a raftkv command; undefined if there is none.
+ */
 export function adviceOnOption(command: string, option: string): string | undefined {
   const name = option.replace(/^--?/, "");
   return name === "http-addr" ? ENDPOINTS : lookUp(OPTIONS, `${command} ${name}`);

@@ -17,14 +17,18 @@ export const DENO_KEY_HELP: string =
   `Keys and values of Deno KV are shown as programs see them. Name such a key or prefix as ` +
   `'deno/NAME/["users", 1]', or as '["users", 1]' in the database ${DEFAULT_DATABASE}.`;
 
-/** The use of an argument. */
+/** How a command uses a key argument. */
 export interface KeyUse {
-  /** Whether the command writes. Its argument must name the database, since `["a"]` is a key too. */
+  /**
+   * Whether the command writes. A Deno KV key must then name its database, because a bare `["a"]`
+   * is also a valid ordinary key.
+   */
   readonly isWrite?: boolean;
 }
 
 /**
- * Returns the store's key for an argument.
+ * Returns the stored key for an argument, translating the notation `deno/app/["users", 1]` of Deno
+ * KV.
  *
  * @throws {UsageError} if it begins like a key of a database, and is none
  */
@@ -37,7 +41,8 @@ export async function keyIn(client: Kv, argument: string, use: KeyUse = {}): Pro
 }
 
 /**
- * Returns the store's prefix for an argument. As in `kv.list`, `["users"]` stands for all longer keys.
+ * Returns the stored prefix for an argument, translating the notation of Deno KV. As in `kv.list`,
+ * `["users"]` stands for all longer keys.
  *
  * @throws {UsageError} if it begins like a key of a database, and is none
  */
@@ -46,7 +51,10 @@ export async function prefixIn(client: Kv, argument: string, use: KeyUse = {}): 
   return key === null ? argument : `${storedKeyOf(key)}/`;
 }
 
-/** Returns null for an argument that stands for itself, as any does with which a stored key begins. */
+/**
+ * Parses an argument as a Deno KV key. Returns null if it is to be taken literally: it is not in
+ * that notation, or a stored key begins with exactly that text.
+ */
 async function denoKeyIn(client: Kv, argument: string, use: KeyUse): Promise<DenoKey | null> {
   let key: DenoKey | null;
   try {

@@ -7,7 +7,10 @@ import { UsageError } from "../failures.ts";
 import { parseTime } from "./calendar.ts";
 import { parseCount } from "./units.ts";
 
-/** A revision, a time before now, or a time since 1970. */
+/**
+ * The value of a `WHEN` argument: a revision, a duration before now, or a time in milliseconds
+ * since 1970.
+ */
 export type Moment =
   | { readonly revision: number }
   | { readonly agoMs: number }
@@ -16,17 +19,18 @@ export type Moment =
 const FORMS = "a revision (1200), a time ago (10m, 1h30m, '2 days ago'), a time of today (09:30, " +
   "2pm), a day (yesterday, 2027-01-04), both ('yesterday 14:30', 2027-01-04T09:30:00Z), or now";
 
-/** A paragraph for the help of commands that take a moment. */
+/** A paragraph for the help of commands that take a `WHEN` argument. */
 export const MOMENT_HELP: string =
   `WHEN is ${FORMS}. A day alone means its start. A time without a zone is local.`;
 
 /**
- * Parses a moment. A bare number is a revision. Ambiguous times are refused: `01/04/2027`, a zone such as
- * `CST`, a time that summer time skips or repeats, and a time of day that is still to come.
+ * Parses a revision or time. A bare number is a revision. Ambiguous times are refused:
+ * `01/04/2027`, a zone such as `CST`, a time that summer time skips or repeats, and a time of day
+ * that is still to come.
  *
  * @param name The flag or argument, for the message.
  * @param options `now`: the present in the user's zone; that of this machine if not given.
- * @throws {UsageError} if it is none, or has several readings
+ * @throws {UsageError} if the text is invalid or ambiguous
  */
 export function parseMoment(
   given: string,
@@ -51,9 +55,9 @@ function agoMsIn(text: string): number | null {
 }
 
 /**
- * Returns the moment in a flag; undefined if the flag is not given.
+ * Parses the revision or time in a flag; undefined if the flag is not given.
  *
- * @throws {UsageError} if it is none
+ * @throws {UsageError} if the value is invalid or ambiguous
  */
 export function momentIn<Name extends string>(
   flags: FlagValues<never, Name>,
@@ -63,10 +67,16 @@ export function momentIn<Name extends string>(
   return text === undefined ? undefined : parseMoment(text, `--${name}`);
 }
 
-/** A revision, or a time since 1970. */
+/**
+ * A `Moment` that does not depend on the current time: a revision, or a time in milliseconds since
+ * 1970.
+ */
 export type Point = Exclude<Moment, { readonly agoMs: number }>;
 
-/** Turns a time before now into a time since 1970, by the clocks of the cluster. */
+/**
+ * Resolves a relative time such as `10m` to an absolute one, using the cluster's clock. Other
+ * values are returned unchanged.
+ */
 export async function pointOf(client: Client, moment: Moment): Promise<Point> {
   if (!("agoMs" in moment)) return moment;
   return { timeMs: (await client.revisionAt({})).timeMs - moment.agoMs };
@@ -75,7 +85,7 @@ export async function pointOf(client: Client, moment: Moment): Promise<Point> {
 type Options = Omit<ReadOptions, "revision">;
 
 /**
- * Returns the revision that was current at a moment.
+ * Resolves a `WHEN` argument to a revision. For a time, that is the revision that was current then.
  *
  * @throws {KvError} `compacted` for a time that the history does not reach
  */
@@ -92,8 +102,8 @@ export async function revisionAt(
 const EMPTY_REVISION = 1;
 
 /**
- * Returns the revision that shows the store at a moment. Before it was created, a store was empty.
- * Not for a rollback, which would delete every key.
+ * Like {@linkcode revisionAt}, but a time before the store was created gives the revision of the
+ * empty store. A rollback must not use this, because it would delete every key.
  *
  * @throws {KvError} `compacted` for a time whose state the store has lost
  */
@@ -115,7 +125,10 @@ export function isBeforeHistory(error: unknown): error is KvError {
   return error instanceof KvError && error.code === "compacted";
 }
 
-/** Whether the history has the first write with its time, which earlier releases did not record. */
+/**
+ * Whether the history reaches back to the store's first write and has its time, which earlier
+ * releases did not record. It is also true for a store without any write.
+ */
 async function hasWholeHistory(client: Client, options: Options): Promise<boolean> {
   try {
     // Any prefix that the token may read will do.
@@ -128,7 +141,7 @@ async function hasWholeHistory(client: Client, options: Options): Promise<boolea
   }
 }
 
-/** Returns a time in a form that is also a moment. */
+/** Formats a time as ISO 8601, which a `WHEN` argument also accepts. */
 export function describeTime(timeMs: number): string {
   return new Date(timeMs).toISOString();
 }

@@ -7,7 +7,7 @@ import { lostDashesHint, splitAtDashes } from "./dashes.ts";
 /**
  * Returns the words after `--`; none if there is no program.
  *
- * @param own The names of the arguments before it.
+ * @param own The names of the command's own arguments, which come before the `--`.
  * @throws {UsageError} unless exactly those come before it, so that no argument is run by mistake, and
  * no program is taken for an argument
  */

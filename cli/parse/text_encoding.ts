@@ -60,7 +60,7 @@ export function decodeUtf8(bytes: Uint8Array, firstLine = 1): string {
 
 const LINE_FEED = 10;
 
-/** Looks for the longest beginning that is sound, by halves. */
+/** Returns the offset of the first byte that is not valid UTF-8, found by binary search. */
 function firstWrongByte(bytes: Uint8Array): number {
   const isSound = (length: number, stream: boolean) => {
     try {
@@ -77,7 +77,7 @@ function firstWrongByte(bytes: Uint8Array): number {
     if (isSound(middle, true)) sound = middle;
     else wrong = middle;
   }
-  // It may end within a character, of which the rest is missing.
+  // The valid part may end in the middle of a character, so go back to its start.
   while (!isSound(sound, false)) sound -= 1;
   return sound;
 }

@@ -10,7 +10,7 @@ export function parseDurationMs(text: string): number | null {
 }
 
 /**
- * Returns the duration in a flag; undefined if the flag is not given.
+ * Returns the duration in a flag, in milliseconds; undefined if the flag is not given.
  *
  * @throws {UsageError} if it is not a duration
  */

@@ -7,9 +7,9 @@ import { type Pair, type Pairs, textValue } from "./pair.ts";
 
 interface Row {
   readonly cells: readonly string[];
-  /** Its text in the file. */
+  /** The text of the row as it is in the file. */
   readonly raw: string;
-  /** The line in which it begins. */
+  /** The number of the line on which the row begins. */
   readonly line: number;
 }
 
@@ -20,7 +20,7 @@ interface Table {
 }
 
 const DELIMITERS = [",", ";", "\t"];
-/** The length of the beginning of a file in which its header is looked for. */
+/** The number of characters at the start of a file that are searched for a header. */
 const HEAD_LENGTH = 4_096;
 const AFTER_QUOTE = "Unexpected text before or after a quoted cell";
 
@@ -67,7 +67,10 @@ export function isLikeCsv(text: string): boolean {
   return DELIMITERS.some((delimiter) => line.includes(delimiter));
 }
 
-/** Returns the note about a row above the header; refuses a row that may be a pair. */
+/**
+ * Returns the note that a title row above the header was skipped. Throws if the row may be data
+ * instead.
+ */
 function skipTitle({ cells, line }: Row): string {
   if (cells.filter((cell) => cell.trim() !== "").length === 1) {
     return `skipped line ${line}, a title above the header`;
@@ -99,7 +102,7 @@ function pairsOf(rows: readonly Row[], header: Row | undefined): readonly Pair[]
   });
 }
 
-/** Returns the delimiters that the first rows allow, or else the comma. */
+/** Returns the delimiters that are plausible for the first rows, or else the comma. */
 function delimitersOf(text: string): readonly string[] {
   const possible = DELIMITERS.filter((delimiter) => {
     const rows = headOf(text, delimiter);
@@ -131,8 +134,9 @@ function parseTable(
   text: string,
   { width, ...dialect }: { delimiter: string; trim: boolean; width?: number | undefined },
 ): Table {
-  // The parser builds an error for each row that is not as wide as the first, which takes six times
-  // as long. A blank row keeps a title from being the first.
+  // The parser builds an error for each row that is not as wide as the first, which makes it six
+  // times slower. So a blank row as wide as the header goes first, in case the file starts with a
+  // title.
   const blank = width === undefined ? "" : `${dialect.delimiter.repeat(width - 1)}\n`;
   const rows: Row[] = [];
   let line = blank === "" ? 1 : 0;

@@ -2,13 +2,16 @@
 
 import ignore from "ignore";
 
-/** Whether a name is excluded. That of a folder ends in a slash. */
+/** Whether a name is excluded. The name of a folder ends in a slash. */
 export type IsExcluded = (name: string) => boolean;
 
-/** Returns the test of names against patterns, which have the syntax of `.gitignore`. */
+/**
+ * Returns a predicate that matches names against the patterns, which have the syntax of
+ * `.gitignore`.
+ */
 export function matcherOf(patterns: readonly string[]): IsExcluded {
-  // A pattern is no comment, and `./a` means `/a`.
-  // The rest of a key may begin with a slash or a full stop.
+  // A leading `#` does not start a comment here, and `./a` means `/a`. `allowRelativePaths` is
+  // needed because the part of a key after the prefix may begin with a slash or a full stop.
   const rules = ignore({ ignoreCase: false, allowRelativePaths: true })
     .add(patterns.map((pattern) => pattern.replace(/^#/, "\\#").replace(/^\.\//, "/")));
   return (name) => patterns.length > 0 && name !== "" && rules.ignores(name);

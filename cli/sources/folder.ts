@@ -12,14 +12,17 @@ import { bytesValue } from "./pair.ts";
 import { withPasteHints } from "./pasted_text.ts";
 import { OPERATION_BYTES, sizeOfText } from "./stored_form.ts";
 
-/** JSON is stored without its white space, so its file may be larger than a value. */
+/**
+ * The maximum size of a `.json` file. It exceeds that of a value, because JSON is stored without
+ * its white space.
+ */
 const JSON_FILE_BYTES_MAX = 8 * LIMITS.valueBytesMax;
-/** The longest JSON of a value that a request takes beside any key. */
+/** The largest JSON of a value that fits in a request together with any key. */
 const ESCAPED_BYTES_MAX = LIMITS.requestBytesMax - 13 * LIMITS.keyBytesMax - OPERATION_BYTES;
 
 /**
- * The link to the present version of a volume of Kubernetes. An update switches this link, then adds
- * and removes the links of single files beside it, and at last deletes the old version.
+ * The symbolic link to the current version of a Kubernetes volume. An update switches this link,
+ * then adds and removes the links of single files next to it, and finally deletes the old version.
  */
 const VOLUME_LINK = "..data";
 const READS_MAX = 5;
@@ -29,15 +32,15 @@ export interface Folder {
   readonly values: ReadonlyMap<string, RawValue>;
   /** The hidden and the excluded files and folders, which were not read. */
   readonly leftOut: readonly string[];
-  /** The folders in which nothing was there to read. */
+  /** The subfolders that are empty, apart from hidden and excluded entries. */
   readonly empty: readonly string[];
 }
 
 /** A file or folder in the source. */
 interface SourceItem {
-  /** Its path as the user would write it. */
+  /** The path as the user would write it, for messages. */
   readonly path: string;
-  /** Its path in the source, with slashes; empty for the source itself. */
+  /** The path relative to the source folder, with slashes; empty for the source folder itself. */
   readonly name: string;
   /** The real paths of the folders that lead to it, beginning with the source. */
   readonly ancestors: readonly string[];
@@ -67,13 +70,16 @@ export function withItsFolders(name: string): string[] {
   return [...Array.from(name.matchAll(/\//g), ({ index }) => name.slice(0, index + 1)), name];
 }
 
-/** One pass over a folder. */
+/** Reads a folder tree once, and detects whether a link switched it to another version meanwhile. */
 class FolderReader implements Folder {
   readonly values = new Map<string, RawValue>();
   readonly leftOut: string[] = [];
   readonly empty: string[] = [];
   readonly #isExcluded: (name: string) => boolean;
-  /** The real path of each link to a version, from before the first read through it. */
+  /**
+   * For the source path and each Kubernetes `..data` link, its real path before the first read
+   * through it.
+   */
   readonly #versions = new Map<string, string | null>();
 
   constructor(path: string, isExcluded: (name: string) => boolean) {
@@ -156,7 +162,10 @@ function isFolder(path: string): boolean {
   }
 }
 
-/** Whether an entry is the link of a volume to one of its files, or has just been removed as one. */
+/**
+ * Whether an entry is a Kubernetes link to the file of the same name in `..data`. An entry that has
+ * just disappeared counts as one.
+ */
 function isOfVolume(path: string, name: string): boolean {
   try {
     return readlinkSync(path) === join(VOLUME_LINK, name);
@@ -165,7 +174,10 @@ function isOfVolume(path: string, name: string): boolean {
   }
 }
 
-/** Refuses a link that would bring in what the folder does not show, such as the token in `.git`. */
+/**
+ * Refuses a symbolic link that forms a cycle, leaves the folder, or leads to a hidden file, such as
+ * a token in `.git`.
+ */
 function checkTarget(real: string, ancestors: readonly string[]): void {
   const [root] = ancestors;
   if (root === undefined) return;
@@ -177,7 +189,7 @@ function checkTarget(real: string, ancestors: readonly string[]): void {
   }
 }
 
-/** Whether the file of a name holds its value as JSON. */
+/** Whether a name ends in `.json`, so that its file holds the value as JSON. */
 export function isJsonName(name: string): boolean {
   return /\.json$/i.test(name);
 }

@@ -60,10 +60,13 @@ function isLikeIni(text: string): boolean {
   return /^\[[a-z_][\w .:"/-]*\]$/i.test(first);
 }
 
-/** The lines in which the first section is looked for. */
+/** The number of lines that are searched for the first INI section. */
 const INI_LINES_MAX = 1_000;
 
-/** Only its name tells a `.properties` file from a `.env` file, and a pipe has none. */
+/**
+ * Warns if a text that is read as `.env` has the escapes of a Java `.properties` file. Only the
+ * file name tells the two formats apart, and a pipe has none.
+ */
 function javaWarning(text: string): string | undefined {
   if (!/\\(?:[:=]|u[\da-fA-F]{4})/.test(text)) return undefined;
   return "escapes such as \\: and \\u00e9 stay as they are; " +

@@ -1,12 +1,13 @@
-// Tells an exported pair from a file of settings that happens to have the names `key` and `value`.
+// Warns if a JSON object is read as an exported key-value pair, but may be a settings file that
+// happens to have the fields `key` and `value`.
 
 import { printableJson } from "@raftkv/core/api/printable";
 import type { Fields, Writer } from "./json_pairs.ts";
 
-/** The writer whose object it seems to be. */
+/** The export format in which a JSON object is read. */
 export type Reading = Writer | "etcd-response";
 
-/** The names that each program writes. */
+/** The field names that each export format has. */
 const EXPORTED: Readonly<Record<Reading, RegExp>> = {
   "raftkv": /^(?:key|value|encoding|lease)$/,
   "etcd": /^(?:key|value|create_revision|mod_revision|version|lease)$/,
@@ -21,7 +22,10 @@ const REVISIONS = /^(?:createRevision|modRevision|version|revision)$/;
 const NAMES_MAX = 5;
 const NAME_LENGTH_MAX = 40;
 
-/** Returns a warning if an object has names that its supposed writer does not write. */
+/**
+ * Returns a warning if an object has fields that its export format lacks, and that the import
+ * therefore ignores.
+ */
 export function ignoredNamesWarning(fields: Fields, reading: Reading): string | undefined {
   const hasRevisions = reading === "raftkv" && fields.has("modRevision");
   const ignored = [...fields.keys()].filter((name) =>

@@ -15,36 +15,45 @@ import { decodeProperties } from "./properties.ts";
 /** A pair, and its position in the input. */
 export interface PlacedPair {
   readonly pair: Pair;
-  /** In bytes, or in pairs of an input that was read as a whole. */
+  /**
+   * The position for the progress bar: in bytes for a streamed input, or in pairs for one that was
+   * read as a whole.
+   */
   readonly place: number;
 }
 
-/** An input with its format. */
+/** An opened import file or stream: its format, and its key-value pairs. */
 export interface Input extends Pick<Pairs, "notes" | "warning"> {
   readonly format: Format;
   readonly pairs: AsyncIterable<PlacedPair> | Iterable<PlacedPair>;
-  /** The position of its end; undefined if it is not known, as for standard input. */
+  /** The `place` of the end of the input; undefined if it is not known, as for standard input. */
   readonly end: number | undefined;
 }
 
 /** The largest text that is read as a whole; a string of the runtime may be twice as long. */
 const TEXT_BYTES_MAX = 268_435_456;
 
-/** The known facts of an input, and the user's choices. */
+/** The options of {@linkcode openInput}. */
 export interface InputOptions {
   readonly path?: string;
   readonly format?: Format | undefined;
   readonly sizeBytes?: number | undefined;
   /** The text to put before each key. */
   readonly prefix?: string;
-  /** The number of pairs that the caller passes over. Their lines may be wrong. */
+  /**
+   * The number of pairs that the caller will skip. In a streamed input their lines are not parsed,
+   * and so may be invalid.
+   */
   readonly skip?: number;
-  /** The memory that the caller takes for each pair. It counts against the bound of a YAML file. */
+  /**
+   * The memory that the caller needs for each pair. It counts against the memory limit for reading
+   * a YAML file.
+   */
   readonly bytesPerPair?: number;
 }
 
 /**
- * Detects the format of an input.
+ * Opens an input for reading its pairs, and detects its format unless that is given.
  *
  * @throws {BadLine} if the format is unknown, or the input is wrong
  */
@@ -105,7 +114,10 @@ async function readWhole(
   return { ...withPasteHints(text, read), ...decoding };
 }
 
-/** Reads a file whose name says YAML. Scripts may rely on another format that is detected in it. */
+/**
+ * Reads a file with a YAML extension. If another format is detected in it, that format wins,
+ * because scripts may rely on it.
+ */
 async function readYamlFile(bytes: Uint8Array): Promise<ReadText> {
   const text = decodeText(bytes);
   try {
@@ -144,7 +156,7 @@ function pairOfLine(text: string, { writer, line }: { writer: Writer; line: numb
   }
 }
 
-/** The facts that the first line tells about an input with one object a line. */
+/** The format of an input with one JSON object per line, as detected from its first line. */
 interface Lines extends Pick<Pairs, "warning"> {
   readonly writer: Writer;
 }

@@ -7,7 +7,7 @@ import { escapeBytes, toBinaryString } from "@raftkv/core/codec";
 import { BadLine } from "../failures.ts";
 import { bytesValue, type Pair } from "./pair.ts";
 
-/** The program that wrote an object with a key and a value. */
+/** The program that exported a JSON object with a key and a value. */
 export type Writer = "raftkv" | "etcd" | "consul";
 
 /** The JSON texts of an object's members, by their names. */
@@ -33,12 +33,15 @@ export function fieldsOf(json: string, line: number): Fields {
   return fields;
 }
 
-/** The flags that Consul stores with a key, also in the form of other programs. */
+/**
+ * Matches the numeric `flags` field that Consul stores with a key, also as other programs may
+ * rewrite it.
+ */
 const FLAGS = /^(?:"?\d+(?:\.0*)?"?|null)$/;
 
 /**
- * Detects the writer of an object by its fields. Only Consul writes flags beside a key, and the
- * value in base64.
+ * Detects which program exported an object, by its fields. Only Consul writes `flags` next to a key
+ * and a base64 value.
  */
 export function writerOf(fields: Fields): Writer {
   const isEtcd = fields.has("create_revision") && fields.has("mod_revision");
@@ -64,7 +67,7 @@ export function pairOf(
       return ownPair(fields, line);
     case "etcd": {
       const key = bytesIn(fields.get("key"));
-      // It leaves out what is empty.
+      // etcd omits an empty value.
       const value = bytesIn(fields.get("value") ?? '""');
       if (key === null || value === null) {
         throw new BadLine(line, "Expected a base64 key and value of etcd");
@@ -86,7 +89,7 @@ export function pairOf(
 
 const NAMES = "if the names are the keys, add --format json";
 
-/** The keys in the queues of locks and elections. */
+/** Matches the keys of the holders and waiters of locks and elections. */
 const CLAIM = /^raftkv\/(?:locks|elections)\//;
 
 function ownPair(fields: Fields, line: number): Pair {

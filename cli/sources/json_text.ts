@@ -21,7 +21,7 @@ interface Item {
 }
 
 /**
- * Reads JSON texts one after another, as `jq` writes them, of which most files have one.
+ * Reads the pairs in one JSON text, or in several concatenated ones, as `jq` writes them.
  *
  * @param format The format; detected by the fields if not given.
  * @throws {BadLine} if it is not JSON, or has no keys
@@ -61,7 +61,8 @@ function hasMore({ json }: Item): boolean {
 }
 
 /**
- * Whether the names of an object are keys; with a field of a pair, it is more likely a wrong pair.
+ * Whether the field names of an object should become the keys. An object with a `key` or `value`
+ * field is more likely an exported pair, even if it is malformed.
  */
 function areNames(fields: Fields): boolean {
   return !["key", "Key", "value"].some((name) => fields.has(name)) && !isEtcdResponse(fields);

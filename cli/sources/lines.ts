@@ -13,7 +13,10 @@ export interface NumberedLine {
   readonly endBytes: number;
 }
 
-/** The largest value of etcd and its key, if each byte is written as an escape of six. */
+/**
+ * The maximum length of a line. It fits etcd's largest key and value even if each byte is written
+ * as a six-character escape.
+ */
 export const LINE_BYTES_MAX: number = 10 * 1_048_576;
 
 const LINE_FEED = 10;

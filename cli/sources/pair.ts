@@ -40,7 +40,7 @@ export function isYamlName(path: string): boolean {
   return /\.ya?ml$/i.test(path);
 }
 
-/** A wrong line that stands for one pair, so that `--skip` can pass it. */
+/** An invalid line that counts as exactly one pair, so that `--skip` can skip it. */
 export class BadPair extends BadLine {}
 
 /** The pairs of a file. */
@@ -48,7 +48,7 @@ export interface Pairs {
   readonly pairs: readonly Pair[];
   /** Notes for the user on how the file was read. */
   readonly notes?: readonly string[];
-  /** A sign that the file is not what the user takes it for. */
+  /** A warning that the file may not be what the user intends. */
   readonly warning?: string | undefined;
 }
 
@@ -60,13 +60,16 @@ export interface Pair {
   /** The line it begins in, counted from 1. */
   readonly line: number;
   /**
-   * Whether it had a lease. Without one it would stay forever, for example as a lock without a
-   * holder.
+   * Whether the key had a lease in the source. Such a key is not imported: without its lease it
+   * would stay forever, for example as a lock without a holder.
    */
   readonly isLeased?: boolean;
 }
 
-/** Returns the end of a result that counts the pairs with a lease; empty if there were none. */
+/**
+ * Returns the clause about skipped keys with a lease, to append to the result; empty if there were
+ * none.
+ */
 export function describeLeased(leased: number): string {
   return leased === 0 ? "" : `; skipped ${counted(leased, "key")} with a lease`;
 }
@@ -85,7 +88,7 @@ export function bytesValue(bytes: Uint8Array): RawValue {
   }
 }
 
-/** Counts the lines of a text. */
+/** Maps offsets in a text to line numbers. */
 export class LineCounter {
   readonly #text: string;
   #at = 0;
@@ -95,7 +98,7 @@ export class LineCounter {
     this.#text = text;
   }
 
-  /** Returns the line of a position, which must not be before the last one. */
+  /** Returns the line number of an offset, which must not be before the offset of the previous call. */
   lineAt(at: number): number {
     for (;;) {
       const end = this.#text.indexOf("\n", this.#at);

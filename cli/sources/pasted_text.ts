@@ -1,9 +1,11 @@
-// Names the traces of a chat or a web page in a text, which a parser would blame on something else.
+// Detects artifacts of pasting from a chat or a web page, for which a parser would give a
+// misleading error.
 
 import { BadLine } from "../failures.ts";
 
 /**
- * Runs the parser of a text.
+ * Runs `parse`, and gives clearer errors for two artifacts of pasting: a Markdown fence, and a
+ * no-break space.
  *
  * @throws {BadLine} if the text is in a Markdown fence, or the parser refuses it
  */

@@ -19,7 +19,7 @@ export function decodeProperties(
     return { text: decodeText(bytes) };
   } catch (error) {
     const text = toBinaryString(bytes);
-    // These are signs of UTF-16, of another code page, or of UTF-8 with a damaged part.
+    // These are signs of UTF-16, of another code page, or of UTF-8 with a corrupt part.
     if (/[\0\x80-\x9f]|[\xc2\xc3\xef][\xa0-\xbf]/.test(text)) throw error;
     return { text, notes: ["the file is not UTF-8, and is read as ISO-8859-1"] };
   }
@@ -51,7 +51,10 @@ export function readProperties(text: string): Pairs {
   return { pairs, warning: warnings.filter(Boolean).join(". Also, ") || undefined };
 }
 
-/** Whether a backslash vanishes before a letter or a digit, as in a path or a regular expression. */
+/**
+ * Whether a value has a backslash that Java takes as an escape, although it was probably meant
+ * literally, as in a path or a regular expression.
+ */
 function hasSurprisingEscape(text: string): boolean {
   return /\\(?!u[\da-fA-F]{4})[^\s:=#!]/.test(text.replaceAll("\\\\", "__"));
 }

@@ -14,7 +14,10 @@ const CONTROLS: Readonly<Record<string, string>> = {
   t: "\t",
 };
 
-/** Whether a text is a single row of texts in quotes, and none that a spreadsheet would write. */
+/**
+ * Whether a text looks like the output of `redis-cli --csv`: a single row of quoted strings that is
+ * not just a plain CSV key and value.
+ */
 export function isLikeRedis(text: string): boolean {
   const row = text.trim();
   if (row.includes("\n") || !row.startsWith('"')) return false;

@@ -1,11 +1,12 @@
-// The form in which a node stores a pair, and its reasons to refuse one, as far as the pair alone tells.
+// Predicts how a node normalizes a value, and whether it would reject a key or value regardless of
+// its state.
 
 import { RawValue } from "@raftkv/client";
 import { LIMITS, VALUE_DEPTH_MAX } from "@raftkv/core";
 import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import type { Pair } from "./pair.ts";
 
-/** The bytes of a request besides the key and the value of each operation, at most. */
+/** An upper bound on the bytes that each operation adds to a request, apart from its key and value. */
 export const OPERATION_BYTES = 128;
 
 /** Returns a value as a node sends it back: JSON without white space, and text with the fewest escapes. */
@@ -44,7 +45,7 @@ function nestsTooDeep(json: string): boolean {
 
 const encoder = new TextEncoder();
 
-/** Returns the bytes of a text in UTF-8. */
+/** Returns the length of a text in UTF-8 bytes. */
 export function sizeOfText(text: string): number {
   return /\P{ASCII}/u.test(text) ? encoder.encode(text).length : text.length;
 }

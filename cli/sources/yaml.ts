@@ -8,7 +8,7 @@ import type { Pair } from "./pair.ts";
 import { LENGTH_MAX, withinStack, YamlText } from "./yaml_documents.ts";
 import type { MemoryBudget } from "./yaml_memory.ts";
 
-/** A converted node. */
+/** A YAML node converted to JSON text. */
 interface Converted {
   readonly json: string;
   /** The members of a mapping. */
@@ -58,7 +58,10 @@ function isEmpty(root: ParsedNode | null): boolean {
     (isScalar(root) && root.type === "PLAIN" && root.source === "" && root.tag === undefined);
 }
 
-/** A mapping holds a merged member in its table, and again in the pieces of its text. */
+/**
+ * The estimated memory for each member that `<<` merges into a mapping, which holds it both in its
+ * table and in the parts of its JSON text.
+ */
 const MERGED_MEMBER_BYTES = 170;
 
 const JSON_TAG = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq))$/;
@@ -68,7 +71,10 @@ const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 class Converter {
   readonly #yaml: YamlText;
   readonly #anchors = new Map<string, Converted>();
-  /** The characters that aliases may still add. Nested ones multiply. */
+  /**
+   * The number of characters that the expansion of aliases may still add. It is limited because
+   * nested aliases grow exponentially.
+   */
   #aliasRoom = 4 * LENGTH_MAX;
 
   constructor(yaml: YamlText) {
@@ -133,7 +139,10 @@ class Converter {
     return { json: `{${this.#join(texts)}}`, members: own };
   }
 
-  /** Each level of nesting copies the text below it, with up to two bytes for a character. */
+  /**
+   * Joins JSON texts with commas, and charges the memory budget: each level of nesting copies the
+   * text below it, at up to two bytes per character.
+   */
   #join(texts: readonly string[]): string {
     this.#yaml.budget.take(texts.reduce((bytes, text) => bytes + 2 * text.length, 0));
     return texts.join();

@@ -14,10 +14,13 @@ import {
 import { BadLine } from "../failures.ts";
 import { MemoryBudget, TooComplex } from "./yaml_memory.ts";
 
-/** The longest text. It bounds the time to count tokens, and what a single token can take. */
+/**
+ * The maximum length of a YAML text. It bounds the time to count its tokens, and the memory for a
+ * single token.
+ */
 export const LENGTH_MAX = 8 * 2 ** 20;
 
-/** The reasons in place of messages that quote the input, which may be a secret. */
+/** Replacements for those messages of the YAML parser that quote the input, which may be a secret. */
 const REASONS: Readonly<Record<string, string>> = {
   BAD_DIRECTIVE: "Unknown directive; put a text that begins with % in quotes",
   BAD_DQ_ESCAPE: "Unknown escape in double quotes; use single quotes",
@@ -26,7 +29,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 const TOO_DEEP = "The YAML file is nested too deeply: flatten it";
 
-/** A text that is small enough to be parsed. */
+/** A YAML text that has been checked to fit the limits on length and memory, ready to be parsed. */
 export class YamlText {
   /** The memory that is left after parsing. */
   readonly budget: MemoryBudget;
@@ -48,7 +51,8 @@ export class YamlText {
   }
 
   /**
-   * Passes each document to a function, and keeps none. Of the warnings, only the first is there.
+   * Parses the documents one at a time, and passes each to `onDocument` without keeping it. Only
+   * the first warning in the text is recorded.
    *
    * @throws {BadLine} at the first error
    * @throws {TooComplex} if the parser or the function overflows the stack
@@ -72,7 +76,10 @@ export class YamlText {
     }
   }
 
-  /** Returns an error or a warning of the package as a refusal. */
+  /**
+   * Converts an error or warning of the `yaml` package into a `BadLine` that does not quote the
+   * input.
+   */
   refusalOf({ code, message, pos }: YAMLError): BadLine {
     const { line } = this.#lines.linePos(pos[0]);
     if (code === "RESOURCE_EXHAUSTION") return new TooComplex(line, TOO_DEEP);
@@ -86,7 +93,7 @@ export class YamlText {
 }
 
 /**
- * Runs a function that descends into a document.
+ * Runs a function that recurses into a document, and turns a stack overflow into a clear error.
  *
  * @throws {TooComplex} if it overflows the stack
  */
@@ -119,7 +126,10 @@ function newComposer(options: SchemaOptions | undefined): Composer {
   return composer;
 }
 
-/** Ends with the first error between documents, since those do not pass through `onError`. */
+/**
+ * Yields tokens up to and including the first error token. Errors between documents bypass
+ * `onError`, so they are limited here.
+ */
 function* untilError(tokens: Iterable<CST.Token>): Generator<CST.Token> {
   for (const token of tokens) {
     yield token;

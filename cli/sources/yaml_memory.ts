@@ -1,18 +1,19 @@
-// An estimate of the memory that a YAML text will take, made before it is taken. The size of a text
-// says little: the parser needs 4 bytes for a character of prose, and 700 for one of `[[1]],`.
+// Estimates the memory for parsing a YAML text, before parsing it. The size of a text says little:
+// the parser needs 4 bytes for a character of prose, and 700 for one of `[[1]],`.
 
 import { CST, Lexer } from "yaml";
 import { BadLine } from "../failures.ts";
 
 /**
- * The most that a text may take by the estimate. The runtime and the garbage that it has not yet
- * collected come on top, and with them the worst shapes of text stay below 1.5 GiB for the process.
+ * The limit on the estimated memory for one text. The runtime and uncollected garbage come on top,
+ * and with them the worst inputs keep the process below 1.5 GiB.
  */
 const BYTES_MAX = 1_120_000_000;
 
 /**
- * The bytes that the package holds for a token, in its syntax tree and its document together, as
- * measured on the heap. An indicator also pays for its item, and for a collection that it may open.
+ * The heap memory that the `yaml` package holds for each type of token, in its syntax tree and its
+ * document together, as measured. The figure for an indicator such as `-` includes its item, and a
+ * collection that it may open.
  */
 const TOKEN_BYTES: Readonly<Partial<Record<CST.TokenType, number>>> = {
   "doc-start": 2_000,
@@ -32,28 +33,34 @@ const TOKEN_BYTES: Readonly<Partial<Record<CST.TokenType, number>>> = {
   "scalar": 170,
 };
 
-/** For a space, a line break, a comment or a closing bracket. */
+/** The memory for any other token: a space, a line break, a comment or a closing bracket. */
 const OTHER_TOKEN_BYTES = 90;
 
-/** A name at the end of its line has an empty value or opens a collection, without a token. */
+/**
+ * The extra memory for a mapping key at the end of its line. It has an empty value or opens a
+ * collection, and neither has a token of its own.
+ */
 const UNWRITTEN_VALUE_BYTES = 260;
 
-/** A name of the least indentation becomes a pair, which a command holds in several forms. */
+/**
+ * The extra memory for a top-level mapping key. It becomes a key-value pair, which a command holds
+ * in several forms.
+ */
 const PAIR_BYTES = 200;
 
-/** The first name of a list's item opens a mapping. */
+/** The extra memory for the mapping that the first key in a list item opens. */
 const ITEM_MAPPING_BYTES = 450;
 
-/** The package splits a scalar into its lines. */
+/** The extra memory for each line of a scalar, which the `yaml` package splits into lines. */
 const SCALAR_LINE_BYTES = 170;
 
-/** The package joins a text in double quotes character by character. */
+/** The extra memory for each character in double quotes, which the `yaml` package joins one by one. */
 const QUOTED_CHARACTER_BYTES = 34;
 
-/** The refusal of a text that may be valid, but would take too much memory or stack. */
+/** The error for a YAML text that may be valid, but would take too much memory or stack. */
 export class TooComplex extends BadLine {}
 
-/** Counts down the memory that one text may take. */
+/** The remaining memory that reading one YAML text may use. */
 export class MemoryBudget {
   #bytes: number;
 
@@ -62,7 +69,7 @@ export class MemoryBudget {
   }
 
   /**
-   * Takes what parsing a text will need, without holding any of its tokens.
+   * Deducts the estimated memory for parsing a text. It scans the tokens without keeping them.
    *
    * @throws {TooComplex} if that is too much
    */
@@ -92,7 +99,7 @@ export class MemoryBudget {
   }
 
   /**
-   * Takes a number of bytes.
+   * Deducts a number of bytes from the budget.
    *
    * @throws {TooComplex} if fewer are left
    */

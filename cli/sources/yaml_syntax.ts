@@ -1,4 +1,4 @@
-// Finds what makes a text invalid as YAML, whatever a program would make of its values.
+// Finds syntax errors in YAML, without interpreting its values.
 
 import { isAlias, isMap, isScalar, type ParsedNode } from "yaml";
 import { BadLine } from "../failures.ts";
@@ -6,11 +6,11 @@ import { LineCounter } from "./pair.ts";
 import { YamlText } from "./yaml_documents.ts";
 import { TooComplex } from "./yaml_memory.ts";
 
-/** The first fault of a text. */
+/** The first syntax error in a YAML text. */
 export interface SyntaxFault {
-  /** Counted from 1. */
+  /** The line number, counted from 1. */
   readonly line: number;
-  /** It quotes nothing of the text. */
+  /** A description of the error that does not quote the text. */
   readonly reason: string;
 }
 
@@ -35,7 +35,10 @@ export function syntaxFaultOf(text: string): SyntaxFault | null {
   }
 }
 
-/** The parser takes some conflicts for a text of several lines, and blames others on a later line. */
+/**
+ * Returns the line of the first git conflict marker, or null. The parser would accept some
+ * conflicts as a multi-line string, and report others at a later line.
+ */
 function conflictLineOf(text: string): number | null {
   const start = text.search(/^\uFEFF?<{7} /m);
   const isConflict = start >= 0 && /^>{7} /m.test(text.slice(start));
@@ -74,7 +77,10 @@ function checkNode(node: ParsedNode | null, scope: Scope): void {
   }
 }
 
-/** Returns a text that only equal keys share; null for a key that may repeat or is hard to compare. */
+/**
+ * Returns a string that identifies a mapping key, to detect duplicates; null for a key that may
+ * repeat or is hard to compare.
+ */
 function nameOf(key: ParsedNode): string | null {
   if (!isScalar(key) || key.tag !== undefined) return null;
   const mayRepeat = key.type === "PLAIN" && (key.source === "<<" || key.source === "");

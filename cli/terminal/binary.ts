@@ -10,7 +10,8 @@ import { counted } from "../parse/units.ts";
  */
 export function describeBytes(bytes: Uint8Array, lengthMax = Infinity): string {
   const text = decoder.decode(bytes.subarray(0, UTF_8_BYTES_MAX * lengthMax));
-  // Leaves out controls, marks and letters that are written from the right: they would move the rest.
+  // Control characters, combining marks and right-to-left letters become dots too, because they
+  // would displace the rest of the line.
   const readable = text.replace(
     /[^\p{L}\p{N}\p{P}\p{S} ]|[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\ufffd\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/gu,
     ".",

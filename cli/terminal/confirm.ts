@@ -1,9 +1,9 @@
-// Asks the user before a command does something grave.
+// Asks the user before a command does something risky.
 
 import type { Invocation } from "../command.ts";
 import { clauseOf, CommandFailure, UsageError } from "../failures.ts";
 
-/** A question before a change. */
+/** A confirmation prompt before a change. */
 export interface Question {
   /** Tells the person what the command is about to do. */
   readonly explanation: string;
@@ -46,7 +46,8 @@ export async function confirm(invocation: Invocation<"yes">, question: Question)
 }
 
 /**
- * Gives a warning, if there is one. A person who sees it must confirm, and a script continues.
+ * Prints `warning`, unless it is null. A person at a terminal must then confirm; a script
+ * continues.
  *
  * @param options `subject` tells the person in a sentence what the command is about to do.
  * @throws {CommandFailure} if the person does not agree
@@ -64,7 +65,7 @@ export async function confirmWarning(
   await confirm(invocation, { explanation, signal });
 }
 
-/** Whether a person can type an answer. */
+/** Whether a prompt is possible: standard input is a terminal, and `--json` is not given. */
 export function canAnswer({ context, output }: Invocation): boolean {
   return context.isInteractive && !output.isJson;
 }

@@ -43,7 +43,8 @@ const EXIT_CODES: readonly string[] = [
 /**
  * Returns the text of `raftkv COMMAND --help`.
  *
- * @param options `isBrief`: whether to omit what the help of the program or of a subcommand says.
+ * @param options `isBrief`: whether to omit the global flags, and the examples that the
+ * subcommands' own help has.
  */
 export async function describeCommand(
   { path, command }: NamedCommand,

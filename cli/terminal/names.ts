@@ -2,9 +2,9 @@
 
 import { printable, shortened } from "./printable.ts";
 
-/** A message leaves out the names beyond this number. */
+/** The maximum number of names that a message lists. */
 export const NAMES_SHOWN = 10;
-/** A message cuts a name of this length. */
+/** The length at which a name is truncated in a message. */
 const NAME_COLUMNS = 200;
 
 /** Returns the first names of a list in one line. */

@@ -18,7 +18,7 @@ import { type Style, styleOf } from "./style.ts";
 import type { Streams } from "./streams.ts";
 import type { CliContext, Sink } from "../context.ts";
 
-/** A result in both of its forms. */
+/** The result of a command, as JSON and as text. */
 interface Result {
   readonly json: unknown;
   readonly text: string;
@@ -34,7 +34,7 @@ export class Output {
   command: string | undefined;
   /** The style of text on standard output. */
   readonly style: Style;
-  /** The streams that it writes to. */
+  /** Standard output and standard error. */
   readonly streams: Streams;
   readonly #context: CliContext;
   /** A possible reason why the last request failed; empty if none is known. */
@@ -53,7 +53,8 @@ export class Output {
   /**
    * Writes a result as JSON or as text, after the prefix if there is one.
    *
-   * @throws {CommandFailure} with the exit code 3 if it is that of a change, and cannot be written
+   * @throws {CommandFailure} with exit code 3 if the command makes changes, and its result cannot
+   * be written
    */
   async result({ json, text }: Result, prefix = ""): Promise<void> {
     try {
@@ -65,7 +66,10 @@ export class Output {
     }
   }
 
-  /** Writes a result that cannot be shown again. It fails even if the reader has only exited. */
+  /**
+   * Writes a result that cannot be shown again, such as a new token. Unlike `result`, it always
+   * fails if the reader has exited.
+   */
   secret({ json, text }: Result): Promise<void> {
     return this.#writeTo(this.streams.strict.stdout, this.isJson ? responseJson(json) : text);
   }
@@ -86,7 +90,10 @@ export class Output {
     await stderr.write(`${styleOf(stderr, this.#context).yellow("note")}: ${text}\n`);
   }
 
-  /** Writes notes that `--json` does not hide: they are then one object on standard error. */
+  /**
+   * Writes warnings to standard error. Unlike notes, they also appear with `--json`, as one JSON
+   * object.
+   */
   async warn(warnings: readonly string[]): Promise<void> {
     for (const warning of warnings) await this.note(warning);
     if (this.isJson && warnings.length > 0) {
@@ -94,14 +101,18 @@ export class Output {
     }
   }
 
-  /** Sets the possible reason why the next request may fail; empty if none is known. */
+  /**
+   * Sets a hint that is appended to the error if a request fails, such as a proxy or TLS problem;
+   * empty for none.
+   */
   explain(explanation: string): void {
     this.#explanation = explanation;
   }
 
   /**
-   * Awaits one change of a command that has several steps. Unless the cluster refuses it, no later
-   * failure has the outcome `not_applied`.
+   * Awaits one write of a command that has several steps, and records whether it may have been
+   * applied. If so, any later failure is reported with the outcome `unknown` rather than
+   * `not_applied`.
    */
   async track<T>(change: Promise<T>): Promise<T> {
     try {
@@ -166,7 +177,10 @@ function reportOf(error: unknown): Report {
   return { ...certain, code: "failed", exitCode: EXIT.failed };
 }
 
-/** Errors of damaged files, by name: most commands never load the modules of their classes. */
+/**
+ * The errors for corrupt files. They are matched by name, because most commands never load their
+ * classes.
+ */
 const DAMAGE: ReadonlySet<string> = new Set([
   "BackupDamagedError",
   "CorruptLogError",
@@ -175,7 +189,7 @@ const DAMAGE: ReadonlySet<string> = new Set([
   "UnsupportedFormatError",
 ]);
 
-/** Failures of requests for something that does not exist. */
+/** The error codes for something that does not exist, which give exit code 4. */
 const MISSING: ReadonlySet<string> = new Set([
   "key_not_found",
   "lease_not_found",
@@ -200,7 +214,8 @@ function reportOfRequest({ code, message, retryable, outcome }: KvError): Report
   if (code === "tls_required") {
     return { ...report, exitCode: EXIT.failed, hint: "specify the CA certificate with --cacert" };
   }
-  // A node that says more than that the route is missing has not just an earlier release.
+  // A more specific message means that the cause is not an old release, so omit the hint to
+  // upgrade.
   if (code === "route_not_found" && !message.includes(FAILURES.route_not_found.meaning)) {
     return { ...report, exitCode: EXIT.failed, hint: "" };
   }

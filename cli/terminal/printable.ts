@@ -79,7 +79,10 @@ export function binaryOf({ key, raw }: Pair): Uint8Array | null {
   return isSerialized({ encoding: "bytes", value }) ? null : unwrapOpaque(value).data;
 }
 
-/** etcd's API stores Protocol Buffers as a string if they happen to be UTF-8. */
+/**
+ * Whether a string value is probably binary data. etcd's API stores bytes such as Protocol Buffers
+ * as a string if they happen to be valid UTF-8.
+ */
 function isBinaryString({ json }: RawValue): boolean {
   const text: string = json.startsWith('"') ? JSON.parse(json) : "";
   // deno-lint-ignore no-control-regex -- text has no controls but white space and the escape of colours

@@ -2,7 +2,7 @@
 
 import type { Sink } from "../context.ts";
 
-/** The numbers of syslog. */
+/** The syslog priority of each log level. */
 const PRIORITIES = { error: 3, warn: 4, info: 6, debug: 7 } as const;
 
 /** Returns the prefix that gives a line its priority; empty if the receiver would show it as text. */

@@ -5,10 +5,13 @@ import type { Sink } from "../context.ts";
 /** The progress of a command. */
 export interface Progress {
   readonly count: number;
-  /** The noun of the count; keys if not given. */
+  /** What `count` counts, in the plural; `keys` if not given. */
   readonly unit?: string;
   readonly bytes: number;
-  /** Undefined if it is not known, as for standard input. */
+  /**
+   * The value of `bytes` at which the work is complete; undefined if it is not known, as for
+   * standard input.
+   */
   readonly bytesTotal: number | undefined;
   readonly elapsedMs: number;
 }
@@ -16,7 +19,7 @@ export interface Progress {
 const BAR_WIDTH = 24;
 const REPAINT_MS = 100;
 
-/** Returns the line, shorter than `columns`. */
+/** Returns the progress line with bar, count and rate, cut to fewer than `columns` characters. */
 export function progressLine(progress: Progress, columns: number): string {
   const { count, unit = "keys", elapsedMs } = progress;
   const perSecond = elapsedMs > 0 ? Math.round(count / (elapsedMs / 1_000)) : 0;
@@ -48,7 +51,7 @@ export class ProgressBar {
     this.#sink = sink;
   }
 
-  /** Writes the line if the last one is old enough; does not wait for it. */
+  /** Redraws the progress line, at most every 100 ms. It does not wait for the write. */
   paint(progress: Progress): void {
     if (!this.#sink.isTerminal || progress.elapsedMs - this.#paintedMs < REPAINT_MS) return;
     this.#paintedMs = progress.elapsedMs;

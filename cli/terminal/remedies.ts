@@ -2,7 +2,7 @@
 
 import type { KvErrorCode } from "@raftkv/client";
 
-/** The way out of each refusal whose message names none. */
+/** The advice that is appended to an error from a node, for each error code whose message has none. */
 export const REMEDIES: Readonly<Partial<Record<KvErrorCode, string>>> = {
   already_member: "raftkv member list shows the members",
   auth_full: "delete roles or revoke tokens that are not in use",

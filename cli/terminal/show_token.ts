@@ -6,8 +6,8 @@ import { clauseOf, CommandFailure } from "../failures.ts";
 import type { Output } from "./output.ts";
 
 /**
- * Prints a token that the client has just created. If that fails, revokes it: nobody could use it, and
- * its name would refuse the next attempt.
+ * Prints a token that the client has just created. If that fails, revokes it: nobody could use it,
+ * and the next attempt would fail because the name is taken.
  *
  * @throws {CommandFailure} if it cannot be printed
  */

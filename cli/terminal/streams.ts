@@ -5,22 +5,35 @@ import { type CliContext, OutputClosed, type Sink } from "../context.ts";
 /**
  * The purpose of a command, which decides what happens if its output cannot be written.
  *
- * - `change`: It runs to its end without a reader. If its result fails otherwise, as on a full disk,
- *   the exit code is 3, because 1 would deny the change.
- * - `check`: It changes nothing, and runs to its end without a reader: its exit code is a verdict.
- * - `print`: It is of no use without a reader, and then ends at once with 0.
+ * - `change`: The command continues if the reader exits. If its result cannot be written for another
+ *   reason, such as a full disk, the exit code is 3, because 1 would claim that nothing has changed.
+ * - `check`: The command changes nothing. It continues if the reader exits, because its exit code is
+ *   the result.
+ * - `print`: The command is useless without a reader, so it ends at once with 0 if the reader exits.
  */
 export type Job = "change" | "check" | "print";
 
-/** The standard streams of one command line. */
+/**
+ * Wraps standard output and standard error, so that a failed write is thrown or ignored according
+ * to the command's `Job`.
+ */
 export class Streams {
-  /** The job of the command that runs. Until one does, there is only help to print. */
+  /**
+   * The kind of the running command. It is `print` until a command runs, because only help is
+   * printed before that.
+   */
   job: Job = "print";
-  /** Whether text for standard output was dropped. */
+  /** Whether output was dropped because the reader of standard output has exited. */
   hasLostReader = false;
-  /** The context for the command. Its sinks drop the text that the job can do without. */
+  /**
+   * The context to pass to the command. Its streams ignore the write errors that the command can
+   * survive.
+   */
   readonly context: CliContext;
-  /** The sinks that report every failure, for what must arrive: a backup, a secret, a question. */
+  /**
+   * The original streams, which throw on every failed write. They are for output that must arrive:
+   * a backup, a secret or a prompt.
+   */
   readonly strict: Pick<CliContext, "stdout" | "stderr">;
 
   constructor(context: CliContext) {
@@ -36,7 +49,10 @@ export class Streams {
   }
 }
 
-/** Tries every write, even after a failure: a named pipe may get a new reader. */
+/**
+ * Wraps a sink so that write errors go to `onFailure`. It still tries later writes, because a named
+ * pipe may get a new reader.
+ */
 function catching(sink: Sink, onFailure: (error: unknown) => void): Sink {
   return {
     isTerminal: sink.isTerminal,
@@ -55,7 +71,10 @@ function catching(sink: Sink, onFailure: (error: unknown) => void): Sink {
   } satisfies Required<Sink>;
 }
 
-/** A spread would lose the methods of a class, and open standard input for every command. */
+/**
+ * Copies a context with other output streams. An object spread would lose the methods of a class,
+ * and would open standard input for every command.
+ */
 function withSinks(context: CliContext, sinks: Streams["strict"]): CliContext {
   const { args, isInteractive, projectDirectory, denoVersion } = context;
   const superviseProgram = context.superviseProgram?.bind(context);

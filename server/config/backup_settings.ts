@@ -11,7 +11,7 @@ import {
 
 /** The schedule of a node's backups. */
 export interface BackupConfig {
-  /** The directory of the files. */
+  /** The directory to which the node writes its backups. */
   readonly directory: string;
   /** The time between two backups. */
   readonly intervalMs: number;
@@ -44,7 +44,7 @@ export function readBackupConfig(
 const INTERVAL_MS_DEFAULT = 3_600_000;
 const KEEP_DEFAULT = 24;
 
-/** The settings, by their fields in a configuration file. */
+/** The backup settings, by their field names in a configuration file. */
 export const BACKUP_SETTINGS = {
   backupDir: directoryPath(
     "backup-dir",

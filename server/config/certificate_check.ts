@@ -1,4 +1,5 @@
-// Finds the reason why peers or clients would refuse a node's certificate, by the check that they apply.
+// Predicts why peers or clients would reject a node's certificate, by running the check that they
+// run.
 
 import {
   type Certificate,
@@ -16,19 +17,22 @@ import {
 } from "@raftkv/transport/internal";
 import type { Certificates } from "./credential_files.ts";
 
-/** The use of a certificate. */
+/** The purposes for which a certificate must be valid. */
 export interface CertificateUse {
-  /** Whether it must identify a server. */
+  /** Whether the certificate must be valid for a TLS server. */
   readonly isServer: boolean;
-  /** Whether it must identify a client, to a node with the same CAs. */
+  /**
+   * Whether the certificate must also be valid for a TLS client, as checked by a peer with the same
+   * CAs.
+   */
   readonly isClient: boolean;
-  /** The URL whose host it must name; null if that is unknown. */
+  /** The URL whose host the certificate must name; null if the URL is unknown. */
   readonly url: string | null;
 }
 
 /** The certificate of a chain that expires first. */
 export interface ChainExpiry {
-  /** Its subject, such as `CN=n1`. */
+  /** The subject of the certificate, such as `CN=n1`. */
   readonly subject: string;
   /** The end of its validity, in milliseconds since 1970. */
   readonly expiresMs: number;
@@ -36,15 +40,27 @@ export interface ChainExpiry {
 
 /** A node's certificate and its issuers. */
 export class CertificateChain {
-  /** The certificates of a handshake: the runtime appends the CAs. */
+  /**
+   * The certificates that the node sends in a handshake: its own chain, to which Deno appends the
+   * CAs.
+   */
   readonly #sent: readonly Uint8Array[];
-  /** The certificate, then each issuer that the files have; empty if it is malformed. */
+  /**
+   * The node's certificate, followed by its issuers as far as the files contain them; empty if the
+   * certificate is malformed.
+   */
   readonly #path: readonly Certificate[];
   readonly #ofPeers: Trust;
-  /** A single node may have one CA for itself and another for its clients. */
+  /**
+   * What clients are assumed to trust: the top of the node's own chain. `--tls-ca` would not do,
+   * because a single node may have one CA for itself and another for its clients.
+   */
   readonly #ofClients: Trust;
 
-  /** Follows the issuers of the first certificate through both files. */
+  /**
+   * Builds the chain of the first certificate in `cert`, looking for its issuers in `cert` and
+   * `ca`.
+   */
   constructor({ cert, ca = "" }: Omit<Certificates, "key">, nowMs: number) {
     this.#sent = decodePem(cert + ca);
     // During a renewal of the CA, a file may have it twice.
@@ -65,7 +81,10 @@ export class CertificateChain {
     return first === undefined ? null : { subject: first.subject.text, expiresMs: first.expiresMs };
   }
 
-  /** The highest issuer that the files have, in PEM; null if they have none. */
+  /**
+   * The issuer closest to the root among those in the files, in PEM; null if they contain no
+   * issuer.
+   */
   get topIssuer(): string | null {
     const top = this.#path.slice(1).at(-1);
     const der = top && this.#sent.find((each) => parseCertificate(each)?.id === top.id);
@@ -82,7 +101,8 @@ export class CertificateChain {
     };
     const host = url === null ? null : hostOf(url);
     const [leaf, ...issuers] = this.#path;
-    // Clients may trust a root above the CA that peers trust, and `fetch` takes no CA for a server.
+    // Clients may trust a root above the CA that peers trust, so the dates of the whole chain
+    // count. `fetch` also rejects a server whose own certificate is a CA.
     return (leaf && faultOfDates([leaf, ...issuers], nowMs)) ??
       (isServer ? faultAs({ kind: "server", host }, this.#sent) : null) ??
       (isClient ? faultAs({ kind: "client" }, this.#sent) : null) ??
@@ -90,7 +110,10 @@ export class CertificateChain {
   }
 }
 
-/** Returns the path to a root that lasts longest, or null. A cross-signed CA has several. */
+/**
+ * Returns the chain from `leaf` to a root that stays valid longest; null if there is none. With a
+ * cross-signed CA there are several chains.
+ */
 function pathToRoot(
   leaf: Certificate,
   candidates: readonly Certificate[],
@@ -113,6 +136,6 @@ function isRoot(certificate: Certificate): boolean {
 }
 
 function mayHaveSigned(issuer: Certificate, subject: Certificate): boolean {
-  // A weak signature stays in the path, so that the check names it.
+  // An issuer with a weak signature stays in the chain, so that the check can report the weakness.
   return issuer.subject.id === subject.issuer.id && verifySignature(subject, issuer) !== "wrong";
 }

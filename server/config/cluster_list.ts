@@ -23,7 +23,10 @@ export function isDialable(url: string): boolean {
   return port !== "0" && !isUnspecified(hostname.replace(/^\[(.*)\]$/, "$1"));
 }
 
-/** Parses a URL as {@linkcode parseNodeUrl} does, but also accepts those that only a single node may have. */
+/**
+ * Parses a URL as {@linkcode parseNodeUrl} does, but also accepts port 0 and addresses such as
+ * 0.0.0.0, which only a node without peers may have.
+ */
 export function parseBaseUrl(text: string): string | null {
   const url = URL.parse(text);
   if (url === null || (url.protocol !== "http:" && url.protocol !== "https:")) return null;

@@ -3,11 +3,14 @@
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
 import { parseSize } from "./size_units.ts";
 
-/** The sources of settings. An earlier one overrides the later ones. */
+/**
+ * The places from which a node reads its settings. Flags override the environment, which overrides
+ * the file.
+ */
 export interface ConfigSources {
   /** Flags by their names without dashes: `{ "heartbeat-ms": "100" }`. */
   readonly flags: Readonly<Record<string, string | undefined>>;
-  /** The environment. */
+  /** The environment variables, by name. */
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The configuration file, or null if there is none. */
   readonly file: ConfigFile | null;
@@ -15,21 +18,24 @@ export interface ConfigSources {
 
 /** The content of a configuration file. */
 export interface ConfigFile {
-  /** Its path, for messages. */
+  /** The path of the file, for error messages. */
   readonly path: string;
-  /** Its text, a JSON object. */
+  /** The text of the file, which must be a JSON object. */
   readonly text: string;
 }
 
-/** One setting, known as `--heartbeat-ms`, `RAFTKV_HEARTBEAT_MS` and `"heartbeatMs"`. */
+/**
+ * The definition of one setting. A setting has three spellings: the flag `--heartbeat-ms`, the
+ * variable `RAFTKV_HEARTBEAT_MS`, and the field `"heartbeatMs"` of the configuration file.
+ */
 export interface Setting<T> {
-  /** Its flag without the dashes. */
+  /** The name of the flag without the leading dashes, such as `heartbeat-ms`. */
   readonly name: string;
   /** A description in a few words, for `--help`. */
   readonly meaning: string;
   /** The word that stands for the value in `--help`, such as `URL`, `FILE`, `SIZE` or `MS`. */
   readonly placeholder?: string;
-  /** The format of its value, for messages. */
+  /** A description of the valid values, which follows "Expected" in an error message. */
   readonly expected: string;
   /** Whether the value is secret: messages do not show it, and it cannot be a flag. */
   readonly isSecret?: true;
@@ -41,17 +47,17 @@ export interface Setting<T> {
   parse(text: string): T | null;
 }
 
-/** A node cannot start with these settings. */
+/** Thrown if a setting is invalid or contradicts another, so that the node cannot start. */
 export class ConfigError extends Error {
-  /** The name of the class. */
+  /** Always `ConfigError`. */
   override readonly name = "ConfigError";
   /** The source of the value: a flag, a variable, a field of the file, or a default. */
   readonly source: string;
 
   /**
-   * Builds the message.
+   * Creates an error with the message `source: reason`.
    *
-   * @param reason The fault of the value.
+   * @param reason What is wrong with the value.
    */
   constructor(source: string, reason: string) {
     super(`${source}: ${reason}`);
@@ -64,7 +70,7 @@ export function variableOf(name: string): string {
   return `RAFTKV_${name.replaceAll("-", "_").toUpperCase()}`;
 }
 
-/** Returns the name of a setting in the file. */
+/** Returns a setting's field name in the configuration file: `heartbeatMs` for `heartbeat-ms`. */
 export function fieldOf(name: string): string {
   return name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
@@ -97,7 +103,7 @@ export function directoryPath(name: string, meaning: string): Setting<string> {
   return { ...filePath(name, meaning), placeholder: "DIR" };
 }
 
-/** Creates a setting for one of several names. */
+/** Creates a setting whose value must be one of `names`. */
 export function oneOf<Name extends string>(
   name: string,
   { meaning, names, placeholder = names.join("|") }: {
@@ -154,7 +160,7 @@ export class SettingReader {
   readonly #fields: ReadonlyMap<string, unknown>;
 
   /**
-   * Parses the file.
+   * Parses the configuration file, if there is one.
    *
    * @param settings All settings; the file may have no others.
    * @throws {ConfigError} if the file is not a JSON object with these settings
@@ -165,7 +171,8 @@ export class SettingReader {
   }
 
   /**
-   * Returns the value of a setting; null if no source has it. An empty flag or variable is a value.
+   * Returns the value of a setting; null if no source has it. A flag or variable that is empty
+   * counts as given.
    *
    * @throws {ConfigError} if the value is invalid
    */
@@ -179,7 +186,10 @@ export class SettingReader {
     throw new ConfigError(found.source, `Expected ${setting.expected}${shown}`);
   }
 
-  /** Returns the source of a setting's value. */
+  /**
+   * Returns where a setting's value comes from, for messages: its flag, its variable, its field in
+   * the file, or `default of --NAME`.
+   */
   sourceOf(setting: Setting<unknown>): string {
     return this.#find(setting)?.source ?? `default of --${setting.name}`;
   }
@@ -202,7 +212,10 @@ export class SettingReader {
   }
 }
 
-/** Returns the text of a field, which may be a number. Returns null for other types. */
+/**
+ * Returns a value as text: a string, a number, or for a list setting an array of strings. Returns
+ * null for other types.
+ */
 function textOf(field: unknown, isList = false): string | null {
   if (isList && Array.isArray(field) && field.every((part) => typeof part === "string")) {
     return field.join(",");

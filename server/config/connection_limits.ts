@@ -11,9 +11,12 @@ import { formatSize } from "./size_units.ts";
 
 /** Limits on connections and requests. */
 export interface ListenerLimits {
-  /** Most connections at a time; a further one replaces one that waits for a request, or is closed. */
+  /**
+   * The maximum number of open connections. At the limit, a new connection replaces one that is
+   * waiting for a request, or else is closed.
+   */
   readonly connectionsMax: number;
-  /** Most bytes of request line and headers. */
+  /** The maximum size of the request line and headers, in bytes. */
   readonly headerBytesMax: number;
   /** Time limit for receiving the headers, in milliseconds. */
   readonly headersMsMax: number;
@@ -30,7 +33,7 @@ export interface ListenerLimits {
 /** The default limits. */
 export const LISTENER_LIMITS: ListenerLimits = {
   connectionsMax: 10_000,
-  // A page may end at a key of Deno KV, which takes up to 43 KB in the URL of the next one.
+  // A page of a list may end at a Deno KV key, which takes up to 43 KB in the URL of the next page.
   headerBytesMax: 65_536,
   headersMsMax: 10_000,
   requestMsMax: 60_000,
@@ -39,7 +42,7 @@ export const LISTENER_LIMITS: ListenerLimits = {
   closeMsMax: 5_000,
 };
 
-/** The settings of the limits. */
+/** The settings for the limits, by their fields in {@linkcode ListenerLimits}. */
 export const LIMIT_SETTINGS: Readonly<Record<keyof ListenerLimits, Setting<number>>> = {
   connectionsMax: integer({
     name: "connections-max",
@@ -51,7 +54,7 @@ export const LIMIT_SETTINGS: Readonly<Record<keyof ListenerLimits, Setting<numbe
     name: "header-bytes-max",
     meaning: "maximum size of request line and headers " +
       `(default ${formatSize(LISTENER_LIMITS.headerBytesMax)})`,
-    // A prefix of 2,048 bytes, percent-encoded, its cursor, and room for headers.
+    // Enough for a percent-encoded prefix of 2,048 bytes, a cursor, and the headers.
     min: 16_384,
     max: 1_048_576,
   }),
@@ -77,7 +80,7 @@ export const LIMIT_SETTINGS: Readonly<Record<keyof ListenerLimits, Setting<numbe
   ),
 };
 
-/** Reads the limits. */
+/** Reads the limits on connections and requests, with defaults for those that are not set. */
 export function readLimits(reader: SettingReader): ListenerLimits {
   const limits: Record<keyof ListenerLimits, number> = { ...LISTENER_LIMITS };
   for (const name of Object.keys(LIMIT_SETTINGS) as (keyof ListenerLimits)[]) {

@@ -13,41 +13,44 @@ export { explainTlsFailure } from "./tls_failure.ts";
 const nodeCrypto = () => globalThis.process.getBuiltinModule("node:crypto");
 const nodeFs = () => globalThis.process.getBuiltinModule("node:fs");
 
-/** A file that a setting names. */
+/** A file path, together with the setting that it comes from. */
 export interface NamedFile {
-  /** Its path. */
+  /** The path of the file. */
   readonly path: string;
-  /** The flag, variable or field that names it. */
+  /** The flag, variable or configuration field that gave the path, for error messages. */
   readonly source: string;
 }
 
-/** The files of TLS. */
+/** The paths of a certificate, its private key and the trusted CAs. */
 export interface TlsFiles {
-  /** The node's certificate, and those of intermediate authorities. */
+  /** The file with the node's certificate, followed by any intermediate CAs. */
   readonly cert: NamedFile;
   /** Its private key. */
   readonly key: NamedFile;
-  /** The authorities of peers and client certificates; null for a single node that asks for none. */
+  /**
+   * The file with the CAs that verify peers and client certificates; null for a single node that
+   * asks for no client certificates.
+   */
   readonly ca: NamedFile | null;
 }
 
-/** The content of these files, in PEM. */
+/** The contents of {@linkcode TlsFiles}, in PEM. */
 export interface Certificates {
-  /** The certificate. */
+  /** The certificate, followed by any intermediate CAs. */
   readonly cert: string;
   /** Its private key. */
   readonly key: string;
-  /** The authorities. */
+  /** The certificates of the trusted CAs. */
   readonly ca?: string;
 }
 
-/** Shortest secret. A shorter one could be guessed. */
+/** The minimum length of the cluster secret. A shorter secret could be guessed. */
 export const SECRET_CHARACTERS_MIN = 16;
 
 /**
- * Reads secrets, one in each line.
+ * Reads the cluster secrets in a file, one per line.
  *
- * @throws {ConfigError} if there is none, or one is short
+ * @throws {ConfigError} if the file has no secret, or a secret is too short
  */
 export function readSecrets(file: NamedFile): readonly string[] {
   const lines = readText(file, "secret").split(/[\r\n]+/).filter((line) => line.trim() !== "");
@@ -58,9 +61,9 @@ export function readSecrets(file: NamedFile): readonly string[] {
 }
 
 /**
- * Reads a token.
+ * Reads an access token from a file.
  *
- * @throws {ConfigError} if it is short, or no header could carry it
+ * @throws {ConfigError} unless the token has 16 to 255 ASCII characters without spaces
  */
 export function readToken(file: NamedFile): string {
   const token = ROOT_TOKEN.parse(readText(file, "token").trim());
@@ -69,9 +72,9 @@ export function readToken(file: NamedFile): string {
 }
 
 /**
- * Reads certificates and key.
+ * Reads a certificate chain, its private key and any CAs.
  *
- * @throws {ConfigError} if one is malformed, or they do not belong together
+ * @throws {ConfigError} if a file is malformed, or the key does not match the first certificate
  */
 export function readCertificates(files: TlsFiles): Certificates {
   const { createPrivateKey, X509Certificate } = nodeCrypto();
@@ -95,7 +98,8 @@ export function readCertificates(files: TlsFiles): Certificates {
 /**
  * Reads the certificates and key of a node.
  *
- * @throws {ConfigError} as {@linkcode readCertificates}, or if no handshake could carry them
+ * @throws {ConfigError} as {@linkcode readCertificates}, or if they are too large for a TLS
+ * handshake
  */
 export function readServerCertificates(files: TlsFiles): Certificates {
   const last = lastValid.get(files);
@@ -110,7 +114,10 @@ export function readServerCertificates(files: TlsFiles): Certificates {
   throw unexpected(files.ca ?? files.cert, expected);
 }
 
-/** A node reads its files every second, and a key takes milliseconds to parse and match. */
+/**
+ * The last valid contents of each set of files. A node rereads its files every second, and this
+ * cache saves the milliseconds that parsing and matching the key would take.
+ */
 const lastValid = new WeakMap<TlsFiles, Certificates>();
 
 function areUnchanged(files: TlsFiles, { cert, key, ca }: Certificates): boolean {
@@ -118,7 +125,10 @@ function areUnchanged(files: TlsFiles, { cert, key, ca }: Certificates): boolean
     (files.ca === null ? undefined : readChainPem(files.ca)) === ca;
 }
 
-/** PEM takes more than four characters for three bytes. */
+/**
+ * The size in PEM that is sure to fit in 64 KiB: PEM takes more than four characters for three
+ * bytes.
+ */
 const PEM_CHARACTERS_MAX = 4 / 3 * 65_536;
 
 /**
@@ -142,7 +152,7 @@ function readKeyPem(file: NamedFile): string {
 function readChainPem(file: NamedFile): string {
   const text = readText(file, "certificate");
   const blocks = certificatesIn(text);
-  // A file that is still being written ends within one.
+  // A file that is still being written may end in the middle of a certificate.
   if (blocks.length !== text.match(/BEGIN CERTIFICATE/g)?.length) throw unexpected(file, CHAIN);
   return blocks.join("");
 }
@@ -155,7 +165,7 @@ export function certificatesIn(text: string): readonly string[] {
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]*-----END [A-Z ]*PRIVATE KEY-----/g;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 
-/** Returns the blocks of one kind (RFC 7468), without the white space that editors add. */
+/** Returns the PEM blocks (RFC 7468) that match `kind`, without the white space that editors add. */
 function blocksIn(text: string, kind: RegExp): readonly string[] {
   const tidy = (space: string) => /[\r\n]/.test(space) ? "\n" : space;
   return text.match(kind)?.map((block) => `${block.replace(/\s+/g, tidy)}\n`) ?? [];

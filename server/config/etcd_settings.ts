@@ -1,11 +1,12 @@
-// The settings of etcd's API. Each node checks them before it proposes, so members may differ.
+// The settings of the etcd API. A node applies its limits before it proposes a request, so members
+// may have different values.
 
 import { LIMITS } from "@raftkv/core";
 import { ETCD_LIMITS } from "@raftkv/core/kv";
 import { byteSize, integer, onOrOff, type SettingReader } from "./config_sources.ts";
 import { formatSize } from "./size_units.ts";
 
-/** The defaults, which are etcd's but for the open list. */
+/** The defaults of the etcd settings. They match etcd's own, except for `etcdOpenMemberList`. */
 export const ETCD_DEFAULTS = {
   etcdTxnOpsMax: 128,
   etcdRequestBytesMax: LIMITS.requestBytesMax as number,
@@ -16,7 +17,7 @@ export const ETCD_DEFAULTS = {
 /** The settings of etcd's API, as fields of a node's configuration. */
 export type EtcdConfig = Readonly<typeof ETCD_DEFAULTS>;
 
-/** Reads the settings. */
+/** Reads the settings of the etcd API, with defaults for those that are not set. */
 export function readEtcdConfig(reader: SettingReader): EtcdConfig {
   return {
     etcdTxnOpsMax: reader.read(ETCD_SETTINGS.etcdTxnOpsMax) ?? ETCD_DEFAULTS.etcdTxnOpsMax,
@@ -27,7 +28,7 @@ export function readEtcdConfig(reader: SettingReader): EtcdConfig {
   };
 }
 
-/** The settings, by their fields in a configuration file. */
+/** The settings of the etcd API, by their field names in a configuration file. */
 export const ETCD_SETTINGS = {
   etcdTxnOpsMax: integer({
     name: "etcd-txn-ops-max",

@@ -31,7 +31,7 @@ export function isLoopback(host: string): boolean {
   return /^(?:localhost\.?|127(?:\.\d+){3}|\[::(?:ffff:7f\w\w:\w+|1)\])$/.test(canonical(host));
 }
 
-/** Returns a host as URLs have it: in lower case, `127.1` in four parts, IPv6 in brackets. */
+/** Normalizes a host as a URL does: lower case, `127.1` as `127.0.0.1`, and IPv6 in brackets. */
 function canonical(host: string): string {
   const bare = host.replace(/^\[(.*)\]$/, "$1");
   return URL.parse(`http://${bare.includes(":") ? `[${bare}]` : bare}`)?.hostname ?? host;

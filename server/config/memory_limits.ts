@@ -1,5 +1,6 @@
 /**
- * Finds the memory that this process may use, and the allowance and quota that fit into it.
+ * Finds the memory that this process may use, and derives two limits from it: the quota of the
+ * store, and the allowance, which is the total size of the large requests in progress.
  *
  * @module
  */
@@ -12,45 +13,64 @@ export type { MemoryLimits };
 
 const MIB = 2 ** 20;
 
-/** The memory of a node beside its store: the runtime, and small requests on their way. */
+/** The memory that a node needs in addition to its store: the runtime, and small requests in flight. */
 const BASE_BYTES = 256 * MIB;
 
-/** The copies of a store that must fit: itself, a snapshot that is installed, garbage, and the log. */
+/**
+ * The memory that a store needs, as a multiple of its size: once each for the store, a snapshot
+ * being installed, garbage, and the log.
+ */
 const MEMORY_TIMES = 4;
 
-/** The further copies that backups keep alive: two for slow downloads (../flow/pins.ts), one for the schedule. */
+/**
+ * The extra copies of the store that backups can keep in memory: two for slow downloads
+ * (../flow/pins.ts), and one for a scheduled backup.
+ */
 const BACKUP_TIMES = 3;
 
-/** The base and the copies of a store in the heap, which does not hold the log. Its limit includes the young generation. */
+/**
+ * The counterparts of `BASE_BYTES` and (below) `MEMORY_TIMES` for V8's heap, which does not hold
+ * the log. The heap limit includes the young generation.
+ */
 const HEAP_BASE_BYTES = 128 * MIB;
 const HEAP_TIMES = 3;
 
-/** The copies of a large request: as bytes, text, value, command, message and record, and their garbage. */
+/**
+ * The memory that a large request needs, as a multiple of its size. It is copied as bytes, text,
+ * value, command, message and log record, and these leave garbage.
+ */
 const ALLOWANCE_TIMES = 8;
 
 /** The buffers that V8 lets pile up before it collects them. */
 const GARBAGE_BYTES = 64 * MIB;
 
-/** Requests get a third of the memory above this size. */
+/** Large requests may use a third of the memory that the node has beyond this size. */
 const MEMORY_BYTES_MIN = 512 * MIB;
 const MEMORY_PER_ALLOWANCE = 3 * ALLOWANCE_TIMES;
 
 /**
- * Beside a store up to this size, the runtime and a burst take less than the rule reserves for them. The
- * storms of `deno task bench memory` check both figures.
+ * With a store up to this size, the runtime and a burst of requests fit in `SMALL_BASE_BYTES`,
+ * which is less than `residentBytesMaxOf` reserves for them. The overload runs of
+ * `deno task bench memory` check both figures.
  */
 const SMALL_STORE_BYTES_MAX = 32 * MIB;
 const SMALL_BASE_BYTES = 384 * MIB;
 
 const QUOTA_BYTES_MIN = 8 * MIB;
 
-/** Returns the bytes of large requests that a node with this memory works on at a time, in whole MiB. */
+/**
+ * Returns the allowance of a node with this much memory: the total size of the large requests that
+ * it processes at a time. The result is in bytes, and is a multiple of 1 MiB.
+ */
 export function allowanceWithin(memoryBytes: number): number {
   const bytes = Math.floor((memoryBytes - MEMORY_BYTES_MIN) / MEMORY_PER_ALLOWANCE / MIB) * MIB;
   return Math.min(Math.max(BUDGET_BYTES_MIN, bytes), BUDGET_BYTES_MAX);
 }
 
-/** Returns the largest quota that fits into both limits, in whole MiB. */
+/**
+ * Returns the largest quota that fits both the memory limit and the heap limit, but at least 8 MiB.
+ * The result is in bytes, and is a multiple of 1 MiB.
+ */
 export function quotaWithin({ memoryBytes, heapBytes }: MemoryLimits): number {
   const storeBytes = Math.max(
     (memoryBytes - residentBytesMaxOf(0, allowanceWithin(memoryBytes))) / MEMORY_TIMES,
@@ -61,7 +81,8 @@ export function quotaWithin({ memoryBytes, heapBytes }: MemoryLimits): number {
 }
 
 /**
- * Returns the resident memory that the manual allows a node whose store has this size.
+ * Returns the upper bound that the manual gives for the resident memory of a node with a store of
+ * this size.
  *
  * @param allowanceBytes The allowance of the node, if its load has bursts of large requests.
  * @param options `hasBackups` says that backups run while the store is overwritten quickly.
@@ -75,5 +96,5 @@ export function residentBytesMaxOf(
   return BASE_BYTES + (MEMORY_TIMES + (hasBackups ? BACKUP_TIMES : 0)) * storeBytes + burstBytes;
 }
 
-/** The budget of a node with plenty of memory. */
+/** The upper limit of {@linkcode allowanceWithin}, however much memory a node has. */
 export const BUDGET_BYTES_MAX = 268_435_456;

@@ -4,21 +4,24 @@ import { DEFAULT_RETENTION_POLICY as DEFAULTS, type RetentionPolicy } from "@raf
 import { byteSize, duration, integer, type Setting, type SettingReader } from "./config_sources.ts";
 import { formatSize } from "./size_units.ts";
 
-/** The limits of a store. Each is left out unless the operator has set it. */
+/** The memory and history limits of a node. Each field is absent unless the operator has set it. */
 export interface MemoryConfig {
-  /** The memory that the node may use. Default: that of its cgroup or machine. */
+  /** The memory that the node may use. Default: its cgroup's limit, or the machine's memory. */
   readonly memoryBytes?: number;
-  /** The largest store that the node has memory for. Default: what fits into that memory and the heap. */
+  /**
+   * The quota: the size at which the store refuses to grow. Default: derived from the memory and
+   * heap limits.
+   */
   readonly quotaBytes?: number;
-  /** The age at which the node compacts history when it leads. */
+  /** The age at which revisions are compacted while this node is the leader. */
   readonly historyMsMax?: number;
-  /** The most revisions that it retains. */
+  /** The maximum number of revisions in the history. */
   readonly historyRevisionsMax?: number;
   /** The most memory that the history may take. */
   readonly historyBytesMax?: number;
 }
 
-/** Reads the settings that are given. */
+/** Reads the memory and history settings, and omits those that are not set. */
 export function readMemoryConfig(reader: SettingReader): MemoryConfig {
   const given = Object.entries(MEMORY_SETTINGS).map((
     [field, setting],
@@ -26,7 +29,10 @@ export function readMemoryConfig(reader: SettingReader): MemoryConfig {
   return Object.fromEntries(given.filter(([, value]) => value !== null));
 }
 
-/** Returns the history that a node retains. */
+/**
+ * Returns the node's limits on the age, length and size of the history, with defaults for unset
+ * ones.
+ */
 export function retentionOf(config: MemoryConfig): RetentionPolicy {
   return {
     ageMsMax: config.historyMsMax ?? DEFAULTS.ageMsMax,
@@ -37,7 +43,7 @@ export function retentionOf(config: MemoryConfig): RetentionPolicy {
 
 const max = 9_000_000_000_000;
 
-/** The settings, by their fields. */
+/** The memory and history settings, by their fields in {@linkcode MemoryConfig}. */
 export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number>>> = {
   memoryBytes: byteSize({
     name: "memory-bytes",

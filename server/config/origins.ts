@@ -7,9 +7,9 @@
 
 import { ApiError } from "@raftkv/core/api";
 
-/** The relation of a page to the node that it sends a request to. */
+/** How far the node trusts the web page that sends a request, going by the page's origin. */
 export type OriginPolicy =
-  /** The page comes from the node itself. */
+  /** The node itself served the page. */
   | "same"
   /** The operator has allowed the page's origin. */
   | "allowed"
@@ -22,7 +22,7 @@ export class Origins {
   readonly #names: ReadonlySet<string>;
 
   /**
-   * Stores both lists.
+   * Creates the policy from the allowed origins and the node's host names.
    *
    * @param allowed Origins as browsers write them, or `*` for all.
    * @param names Host names of the node besides `localhost` and IP addresses.
@@ -43,8 +43,8 @@ export class Origins {
   }
 
   /**
-   * Whether `host`, with or without a port, is a name of the node. Every IP address is: only names can be
-   * made to resolve to another server.
+   * Whether `host`, with or without a port, is a name of this node. Every IP address counts as one,
+   * because DNS rebinding works only with names.
    */
   isOwn(host: string | null): boolean {
     const name = host === null ? null : hostnameOf(host);
@@ -53,7 +53,7 @@ export class Origins {
   }
 
   /**
-   * Returns the relation of a page to the node.
+   * Classifies a page's origin as the node's own, allowed by the operator, or foreign.
    *
    * @param host The Host header of its request.
    */
@@ -63,7 +63,10 @@ export class Origins {
     return origin.replace(/^https?:\/\//, "") === host && this.isOwn(host) ? "same" : "foreign";
   }
 
-  /** Returns the failure of an HTTP request that its page must not send, or null. */
+  /**
+   * Returns the `forbidden_origin` error if the page behind a request may not send it; otherwise
+   * null.
+   */
   denialOf({ method, origin, host }: {
     readonly method: string;
     readonly origin: string | undefined;
@@ -76,7 +79,7 @@ export class Origins {
   }
 }
 
-/** Allows all origins. */
+/** The value of `--cors-origin` that allows all origins. */
 const ANY = "*";
 
 /** Parses origins separated by commas, or `*`. Returns null if one is invalid. */

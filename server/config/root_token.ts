@@ -1,8 +1,11 @@
-// The root token as a value.
+// The setting that holds the root token itself, rather than the path of its file.
 
 import type { Setting } from "./config_sources.ts";
 
-/** A token that a header can carry. A program may give it directly; `raftkv serve` reads a file. */
+/**
+ * The root token, limited to characters that fit in an HTTP header. A program that embeds a node
+ * may pass it directly; `raftkv serve` reads it from a file.
+ */
 export const ROOT_TOKEN: Setting<string> = {
   name: "root-token",
   meaning: "token with all rights; enables authentication",

@@ -16,16 +16,19 @@ import {
 } from "./credential_files.ts";
 
 /**
- * The connections that a node with a certificate serves. `optional`: also those without TLS, while a
- * cluster changes over. `required`: those with TLS. `mutual`: those with a client certificate.
+ * Which connections a node with a certificate accepts. `optional`: with or without TLS, for use
+ * while a cluster migrates. `required`: only TLS. `mutual`: only TLS with a client certificate.
  */
 export type TlsMode = "optional" | "required" | "mutual";
 
 /** The settings of TLS. */
 export interface TlsConfig extends TlsFiles {
-  /** The connections that the node serves. */
+  /** Whether the node requires TLS, and client certificates. */
   readonly mode: TlsMode;
-  /** The use that the node checks its certificate for; that of a single node if not given. */
+  /**
+   * The purposes for which the node checks its own certificate; if not given, those of a node
+   * without peers.
+   */
   readonly use?: CertificateUse;
 }
 
@@ -43,7 +46,7 @@ export interface SecurityConfig {
   readonly tls?: TlsConfig;
 }
 
-/** The settings. */
+/** The settings for the cluster secret, the root token and TLS. */
 export const SECURITY_SETTINGS = {
   secret: {
     name: "secret",
@@ -70,10 +73,10 @@ export const SECURITY_SETTINGS = {
 } as const;
 
 /**
- * Reads the settings.
+ * Reads the settings for the cluster secret, the root token and TLS.
  *
- * @param node Its own URL, if the settings have one, and whether they name other members.
- * @throws {ConfigError} if they contradict each other
+ * @param node The node's own URL, if the settings give one, and whether they name other members.
+ * @throws {ConfigError} if two settings contradict each other
  */
 export function readSecurity(reader: SettingReader, node: NodeNetwork): SecurityConfig {
   const secret = reader.read(SECURITY_SETTINGS.secret);

@@ -7,7 +7,10 @@ import { ConfigError, milliseconds, type Setting, type SettingReader } from "./c
 export interface TimingConfig {
   /** Heartbeats and election timeouts. */
   readonly timing: RaftTiming;
-  /** Whether an election timeout was set, so that a follower waits for all of it. */
+  /**
+   * Whether the operator set an election timeout to a number. This turns adaptive timing off, so
+   * that a follower waits the full timeout for a silent leader.
+   */
   readonly isTimeoutExplicit?: true;
 }
 
@@ -30,7 +33,10 @@ function fixedMsOf(timeout: number | "adaptive" | null): number | null {
   return timeout === "adaptive" ? null : timeout;
 }
 
-/** Returns the timeouts with which a node runs. Only with the default ones does it suspect a leader early. */
+/**
+ * Returns the timing with which a node runs. Adaptive timing, which detects a failed leader early,
+ * is added only if the election timeouts are left at their defaults.
+ */
 export function timingOf({ timing, isTimeoutExplicit }: TimingConfig): RaftTiming {
   const isDefault = isTimeoutExplicit !== true &&
     timing.electionTimeoutMsMin === DEFAULT_TIMING.electionTimeoutMsMin &&
@@ -67,7 +73,10 @@ export function checkTiming(timing: RaftTiming, reader: SettingReader): void {
   }
 }
 
-/** Creates the setting of an election timeout. Its default has a name, since no number acts like it. */
+/**
+ * Creates the setting for an election timeout. It also accepts `adaptive`, the name of the default,
+ * because any number turns adaptive timing off.
+ */
 function electionTimeout(name: string, meaning: string): Setting<number | "adaptive"> {
   const fixed = milliseconds(name, meaning);
   return {
@@ -77,7 +86,7 @@ function electionTimeout(name: string, meaning: string): Setting<number | "adapt
   };
 }
 
-/** The settings. */
+/** The settings for heartbeats, election timeouts and lease reads. */
 export const TIMING_SETTINGS = {
   heartbeatMs: milliseconds(
     "heartbeat-ms",

@@ -1,5 +1,5 @@
-// Explains a failed TLS handshake. The runtime has two TLS clients, whose messages name internal types
-// or, as "unable to verify the first certificate", fit many causes.
+// Explains a failed TLS handshake. Deno has two TLS clients, and their messages either name
+// internal types or are too vague, like "unable to verify the first certificate".
 
 /**
  * Returns the cause and the remedy of a failed handshake; null if the message is about something else.

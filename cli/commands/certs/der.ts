@@ -1,6 +1,6 @@
 // Writes the values of a certificate in DER (X.690).
 
-/** Encodes a value of any type. */
+/** Encodes a DER value: the tag, the length, and the concatenated `parts`. */
 export function tagged(
   tag: number,
   ...parts: readonly Iterable<number>[]

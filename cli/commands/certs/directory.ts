@@ -1,4 +1,4 @@
-// The directory of `raftkv certs`.
+// Creates the certificates, the secret and the root token in the directory of `raftkv certs`.
 
 import { randomBytes, X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -55,9 +55,12 @@ function parseNode(text: string): Omit<Subject, "days"> {
 }
 
 /**
- * Writes the files that are missing. Returns the names of all.
+ * Writes the certificates, keys, secret and root token that the directory lacks. With `renews`, it
+ * also replaces the certificates of `subjects`. Returns the names of the written and the kept
+ * files.
  *
- * @throws {UsageError} if files that exist do not fit; nothing is written then
+ * @throws {UsageError} if an existing certificate has another CA or other hosts; nothing is written
+ * then
  */
 export function writeCredentials(
   directory: string,
@@ -114,7 +117,10 @@ function readPair(directory: string, name: string): KeyPair {
   return readCertificates({ cert: file(`${name}.crt`), key: file(`${name}.key`), ca: null });
 }
 
-/** Writes a file so that a node never reads a part of it. Only certificates are for all to read. */
+/**
+ * Writes a file atomically, so that a node never reads a partial one. Only certificates are
+ * world-readable.
+ */
 function writeWhole(path: string, text: string): void {
   const unfinished = `${path}.${crypto.randomUUID()}`;
   writeFileSync(unfinished, text, { mode: path.endsWith(".crt") ? 0o644 : 0o600, flush: true });

@@ -10,10 +10,13 @@ export interface KeyPair {
   readonly key: string;
 }
 
-/** The holder of a certificate. */
+/** The node or client for which a certificate is issued. */
 export interface Subject {
   readonly name: string;
-  /** The names and addresses of a node; none for a client, which cannot pose as a node then. */
+  /**
+   * The host names and IP addresses of a node. Empty for a client, whose certificate therefore
+   * cannot be used to pose as a node.
+   */
   readonly hosts: readonly string[];
   readonly days: number;
 }
@@ -23,7 +26,7 @@ export function createAuthority(): KeyPair {
   const key = newKey();
   const extensions = [
     extension(BASIC_CONSTRAINTS, sequence(TRUE), TRUE),
-    // It signs certificates and lists of revoked ones.
+    // Key usage: signing certificates and revocation lists.
     extension(KEY_USAGE, tagged(0x03, [1, 0x06]), TRUE),
   ];
   return { key, cert: certify(key, { name: authorityName(key), key, days: 3_650, extensions }) };
@@ -35,7 +38,7 @@ export function issue(authorityKey: string, { name, hosts, days }: Subject): Key
   const isNode = hosts.length > 0;
   const extensions = [
     extension(BASIC_CONSTRAINTS, sequence(), TRUE),
-    // It signs handshakes.
+    // Key usage: digital signatures, for handshakes.
     extension(KEY_USAGE, tagged(0x03, [7, 0x80]), TRUE),
     extension(EXTENDED_KEY_USAGE, sequence(isNode ? SERVER_AUTH : [], CLIENT_AUTH)),
     isNode ? extension(ALTERNATIVE_NAMES, sequence(...hosts.map(generalName))) : [],
@@ -43,7 +46,10 @@ export function issue(authorityKey: string, { name, hosts, days }: Subject): Key
   return { key, cert: certify(authorityKey, { name, key, days, extensions }) };
 }
 
-/** Returns the common name of an authority. Two that are trusted at once have different ones. */
+/**
+ * Returns the common name of the CA with this key. The name includes a hash of the key, so that two
+ * CAs that are trusted at the same time have different names.
+ */
 export function authorityName(key: string): string {
   return `RaftKV CA ${keyIdOf(key).toHex().slice(0, 8)}`;
 }

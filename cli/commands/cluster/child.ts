@@ -6,7 +6,7 @@ import { nodeInvocation } from "../../program.ts";
 
 /** The exit status of a process. */
 export interface ExitStatus {
-  /** Its exit code. */
+  /** The exit code of the process. */
   readonly code: number;
   /** The signal that ended it, if one did. */
   readonly signal: string | null;
@@ -14,15 +14,15 @@ export interface ExitStatus {
 
 /** A running node process. */
 export interface NodeProcess {
-  /** Its standard output, a line at a time. */
+  /** The standard output of the process, line by line. */
   readonly lines: AsyncIterable<string>;
-  /** Its standard error, a line at a time. */
+  /** The standard error of the process, line by line. */
   readonly errorLines: AsyncIterable<string>;
-  /** Resolves when it has ended. */
+  /** Resolves when the process has exited. */
   readonly ended: Promise<ExitStatus>;
-  /** Asks it to stop. */
+  /** Asks the node to shut down gracefully. */
   terminate(): void;
-  /** Ends it at once. */
+  /** Kills the process at once. */
   kill(): void;
 }
 
@@ -32,7 +32,7 @@ export type SpawnNode = (node: {
   readonly args: readonly string[];
 }) => NodeProcess;
 
-/** The variables that name files which a node reads. */
+/** The environment variables with the paths of a node's secret, root token and TLS files. */
 export const CREDENTIAL_VARIABLES: readonly string[] = [
   "RAFTKV_SECRET_FILE",
   "RAFTKV_ROOT_TOKEN_FILE",
@@ -52,8 +52,8 @@ export function spawnerOf(script: string): SpawnNode {
     const { executable, args: all } = nodeInvocation(script, node);
     const child = new Deno.Command(executable, {
       args: [...all],
-      // Never written to: when this process ends, even by a crash, the node reads the end and
-      // stops.
+      // Nothing is written to this pipe. When this process ends, even by a crash, the node sees the
+      // end of its input and stops.
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",
@@ -65,7 +65,7 @@ export function spawnerOf(script: string): SpawnNode {
         await child.stdin.close().catch(() => {});
         return { code, signal };
       }),
-      // Not by SIGTERM, which on Windows kills at once.
+      // Close the node's input instead of sending SIGTERM, which on Windows would kill it at once.
       terminate: () => void child.stdin.close().catch(() => {}),
       kill: () => signalTo(child, "SIGKILL"),
     };

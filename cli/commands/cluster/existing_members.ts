@@ -9,8 +9,10 @@ import type { Invocation } from "../../command.ts";
 import type { ClusterPlan } from "./plan.ts";
 
 /**
- * Returns the plan without new nodes that are no members, as after a removal or a recovery: they would
- * form a second cluster. Notes nodes that the plan leaves out; they may be running by themselves.
+ * Drops from the plan each node that has no data directory and is not a member of the existing
+ * cluster, as after a removal or a recovery. Such nodes would form a second cluster. It also prints
+ * a note about nodes that have data but are not in the plan, without failing, since they may be
+ * running separately.
  *
  * @throws {UsageError} if `--nodes` asks for such new nodes
  */

@@ -9,9 +9,9 @@ import { describeSeconds } from "../../parse/units.ts";
 import type { PlannedNode } from "./plan.ts";
 import type { After, ClusterEvent } from "./supervisor.ts";
 
-/** A cluster that has a leader. */
+/** The result of waiting for a local cluster's first leader. */
 export interface Readiness {
-  /** The URL may be missing if the leader has joined from outside the plan. */
+  /** The leader. Its URL may be undefined if it is a member that `raftkv cluster` did not start. */
   readonly leader: Omit<LeaderAnswer, "url"> & { readonly url: string | undefined };
   /** Whether a node has asked for a token. */
   readonly needsToken: boolean;
@@ -20,15 +20,21 @@ export interface Readiness {
 /** Enough time for several elections. */
 const LEADER_MS_MAX = 60_000;
 
-/** Asks the nodes for their leader. If that needs credentials, it takes the leader from their logs. */
+/**
+ * Waits until a local cluster has a leader. It asks the nodes, or reads the leader from their logs
+ * if a request would need credentials.
+ */
 export class FirstLeader implements AsyncDisposable {
   readonly #nodes: readonly PlannedNode[];
   readonly #after: After;
   readonly #owned = new AsyncDisposableStack();
   readonly #logged = Promise.withResolvers<Readiness["leader"]>();
-  /** The nodes that run, by id. Another cluster may respond at the port of any other. */
+  /**
+   * The ids of the nodes that have started. Only these are asked, because another cluster may be
+   * listening on the port of any other node.
+   */
   readonly #running = new Set<string>();
-  /** The reasons why nodes have ended or will be refused, by id. */
+  /** By node id, why the node has exited for good, or why others will reject its credentials. */
   readonly #faults = new Map<string, string>();
   /** The reasons why members cannot be reached, by id. */
   readonly #unreached = new Map<string, string>();
@@ -38,7 +44,7 @@ export class FirstLeader implements AsyncDisposable {
     this.#after = after;
   }
 
-  /** Notes an election, or an obstacle to one. */
+  /** Records a started node, an elected leader, or a problem that could prevent an election. */
   onEvent(event: ClusterEvent): void {
     if (event.kind === "left_down") {
       this.#running.delete(event.node);
@@ -59,7 +65,7 @@ export class FirstLeader implements AsyncDisposable {
   /**
    * Waits for a leader.
    *
-   * @throws {CommandFailure} with the known obstacles, if none is elected in time
+   * @throws {CommandFailure} with the known problems, if none is elected in time
    */
   wait(): Promise<Readiness> {
     const timeout = Promise.withResolvers<never>();

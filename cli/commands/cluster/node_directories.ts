@@ -4,19 +4,23 @@ import { nodePath } from "../../builtins.ts";
 import type { CliContext } from "../../context.ts";
 import { UsageError } from "../../failures.ts";
 
-/** Returns the names of the directories in `path` that have a log; none if it cannot be read. */
+/**
+ * Returns the names of the subdirectories of `path` that contain a write-ahead log; empty if `path`
+ * cannot be read.
+ */
 export function nodesBelow(path: string): readonly string[] {
   return namesIn(path).filter((name) => hasLog(`${path}/${name}`)).sort();
 }
 
-/** Whether a directory has a segment of a log. */
+/** Whether a directory contains a segment file of a write-ahead log. */
 export function hasLog(path: string): boolean {
   return namesIn(path).some((name) => /^wal-.*\.log$/.test(name));
 }
 
 /**
- * Refuses to begin a data directory in the user's folder while the project's has data under the same
- * relative path. The tasks of earlier releases put it there, and a node would seem to have lost it.
+ * Under `deno task`, refuses a relative data path that has no data in the current folder, but has
+ * some in the project's folder. The tasks of earlier releases put the data there, so a node that
+ * started empty would seem to have lost it.
  *
  * @throws {UsageError} with both paths
  */

@@ -11,7 +11,10 @@ import {
 import type { Invocation } from "../../command.ts";
 import { priorityPrefix } from "../../terminal/priority.ts";
 
-/** Most lines that wait for a slow reader before those about requests are dropped. Others get twice that. */
+/**
+ * The maximum number of lines queued for a slow reader before `debug` lines are dropped. Lines of
+ * other levels are dropped at twice this number.
+ */
 const WAITING_MAX = 10_000;
 
 type Settings = Pick<EventLogOptions, "level" | "node">;
@@ -28,7 +31,7 @@ export class NodeLog {
     this.#events = this.#eventLogOf({ level: "info", node: null });
   }
 
-  /** Sets the least level to print and the id of the node, once its settings have been read. */
+  /** Sets the minimum log level and the node's id, once the node's settings have been read. */
   configure(settings: Settings): void {
     this.#events = this.#eventLogOf(settings);
   }
@@ -53,7 +56,8 @@ export class NodeLog {
     return new EventLog({
       // A supervisor needs all lines.
       level: flags.has("supervised") ? "debug" : level,
-      // Programs read each failed attempt, while a person would take it for a fault.
+      // JSON logs show each failed attempt. Text logs hide it, because a person would take it for a
+      // fault.
       tentativeLevel: output.isJson ? "info" : "debug",
       node,
       write: (line) => this.#write(line),

@@ -3,19 +3,19 @@
 import type { ReadVariable } from "../../connect/proxies.ts";
 import { UsageError } from "../../failures.ts";
 
-/** One node of the cluster. */
+/** A node that `raftkv cluster` will start. */
 export interface PlannedNode {
   readonly id: string;
   readonly url: string;
   readonly dataDir: string;
-  /** The arguments of its process. */
+  /** The command line of the node's process, beginning with `serve`. */
   readonly args: readonly string[];
 }
 
-/** The cluster as a whole. */
+/** The nodes that `raftkv cluster` will start. */
 export interface ClusterPlan {
   readonly nodes: readonly PlannedNode[];
-  /** The directory that contains those of the nodes. */
+  /** The parent of the nodes' data directories. */
   readonly dataDir: string;
 }
 
@@ -29,19 +29,23 @@ export interface ClusterFlags {
   readonly env?: ReadVariable;
 }
 
-/** The directory of a cluster without `--data`. */
+/** The default of `raftkv cluster --data`. */
 export const DATA_DEFAULT = "./data";
 
 const NODES_DEFAULT = 3;
 const NODES_MAX = 9;
 const PORT_FIRST = 8001;
-/** An address, because `localhost` may have two and a node listens on one. */
+/**
+ * An IP address rather than `localhost`, which may resolve to two addresses while a node listens on
+ * only one.
+ */
 const HOST = "127.0.0.1";
 
 /**
  * Plans the nodes `n1`, `n2`, … on this machine.
  *
- * @param memoryBytes The memory that they share. Without it, each finds its own.
+ * @param memoryBytes The memory to divide among the nodes. If not given, each node detects its own
+ * limit.
  * @throws {UsageError} if a flag or variable is wrong, or two contradict each other
  */
 export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterPlan {
@@ -49,7 +53,7 @@ export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterP
   checkNoJoin(env);
   const ports = portsOf(flags);
   const requiresTls = env("RAFTKV_TLS_CERT") !== undefined && env("RAFTKV_TLS_MODE") !== "optional";
-  // Several nodes cannot share the URL of the variable.
+  // The nodes inherit `RAFTKV_ADVERTISE`, but several nodes cannot have the same URL.
   const overridesUrl = env("RAFTKV_ADVERTISE") !== undefined && ports.length > 1;
   const dataDir = (flags.data ?? DATA_DEFAULT).replace(/(^\/|[^/])\/+$/, "$1");
   const members = ports.map((port, index) => ({
@@ -76,7 +80,10 @@ export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterP
   return { nodes, dataDir };
 }
 
-/** Whether other commands find exactly these nodes without `RAFTKV_ENDPOINTS`. */
+/**
+ * Whether the nodes have exactly the default URLs, so that other commands need no
+ * `RAFTKV_ENDPOINTS`.
+ */
 export function hasDefaultUrls({ nodes }: ClusterPlan): boolean {
   return nodes.length === NODES_DEFAULT &&
     nodes.every(({ url }, index) => url === `http://${HOST}:${PORT_FIRST + index}`);

@@ -1,4 +1,5 @@
-// Prints the events of a local cluster, each once, after the id of its node.
+// Prints the events of a local cluster, each prefixed with the id of its node, and without
+// duplicates.
 
 import { nameOf } from "@raftkv/core/raft";
 import { describeReport, isTentative, type NodeReport } from "@raftkv/server/log/internal";
@@ -12,11 +13,14 @@ import type { ClusterEvent } from "./supervisor.ts";
 
 const SHELLS = shellsOf(Deno.build.os);
 
-/** Prints events in their order. */
+/** Prints the events of a local cluster's nodes, in order. */
 export class ClusterPrinter {
   readonly #output: Output;
   readonly #paintNode: (node: string) => string;
-  /** The last loss of a leader that was printed: every follower reports the same one. */
+  /**
+   * The leader and term of the last `leader_lost` report printed. Every follower reports the same
+   * loss.
+   */
   #lastLoss = "";
   #writing: Promise<void> = Promise.resolve();
 
@@ -25,7 +29,10 @@ export class ClusterPrinter {
     this.#paintNode = nodePainter(output.style, nodes);
   }
 
-  /** Prints an event of a node; as text, only if it is news for a person. */
+  /**
+   * Prints an event of a node. JSON output has every event; text output omits duplicates and
+   * routine ones.
+   */
   event(event: ClusterEvent): void {
     if (this.#output.isJson) return this.#write(JSON.stringify(jsonOf(event)));
     const text = this.#describe(event);
@@ -62,7 +69,10 @@ export class ClusterPrinter {
     }
   }
 
-  /** Whether a report is worth a line: an election only from the winner, a loss only once. */
+  /**
+   * Whether text output shows a report. An election is shown only from the winner, and the loss of
+   * a leader only once.
+   */
   #isNew(node: string, report: NodeReport): boolean {
     switch (report.event) {
       case "leader_elected":
@@ -115,7 +125,7 @@ export function describeCluster(
   ].join("\n");
 }
 
-/** Returns requests to try, or the credentials without which they would fail. */
+/** Returns example requests for the user to try, or says which credentials requests need. */
 function describeAccess(
   nodes: readonly PlannedNode[],
   { needsToken }: Pick<Readiness, "needsToken">,

@@ -1,8 +1,11 @@
-// The spelling of the lines that `raftkv cluster` prints for pasting.
+// Shell-specific syntax for the example commands that `raftkv cluster` prints.
 
-/** The parts of those lines that differ between shells. */
+/** How one shell spells the example commands: calling curl, quoting JSON, and setting a variable. */
 export interface Shell {
-  /** The end of a heading, which names the shell if its system has several. */
+  /**
+   * A suffix for headings, such as ` (cmd)`; empty if the operating system has only one usual
+   * shell.
+   */
   readonly label: string;
   readonly curl: string;
   readonly quote: (json: string) => string;

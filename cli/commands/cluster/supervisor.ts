@@ -9,7 +9,7 @@ import type { PlannedNode } from "./plan.ts";
 export type ClusterEvent =
   /** A node wrote a log line. */
   | { readonly kind: "report"; readonly node: string; readonly report: NodeReport }
-  /** A node's process wrote any other line. */
+  /** A node's process wrote a line that is not a JSON log line. */
   | { readonly kind: "stray_line"; readonly node: string; readonly line: string }
   /** A node's process crashed and will be restarted. */
   | {
@@ -27,7 +27,6 @@ export type ClusterEvent =
 /** Calls back after a delay; returns a function that cancels the timer. */
 export type After = (delayMs: number, callback: () => void) => () => void;
 
-/** The options of a supervisor. */
 export interface SupervisorOptions {
   readonly nodes: readonly PlannedNode[];
   readonly spawn: SpawnNode;
@@ -35,14 +34,14 @@ export interface SupervisorOptions {
   readonly onEvent: (event: ClusterEvent) => void;
 }
 
-/** A cluster that cannot run with its settings; a restart would not help. */
+/** The error that ends a local cluster when restarting its nodes would not help. */
 export class ClusterFailed extends Error {
   override readonly name = "ClusterFailed";
 }
 
 const RESTART_MS_FIRST = 500;
 const RESTART_MS_MAX = 10_000;
-/** After a node has run this long, the restart delay starts again from the shortest. */
+/** After a node has run this long, its restart delay is reset to the shortest one. */
 const BACKOFF_RESET_MS = 30_000;
 /** The time that a node has to transfer its leadership and close its files. */
 const STOP_MS_MAX = 10_000;
@@ -50,21 +49,27 @@ const STOP_MS_MAX = 10_000;
 interface Slot {
   readonly node: PlannedNode;
   process: NodeProcess | null;
-  /** Whether it ever started; a node that ends before that has wrong settings. */
+  /**
+   * Whether the node has ever started. A node that exits before that is assumed to have wrong
+   * settings.
+   */
   hasServed: boolean;
-  /** The exit code after which it is not restarted; null until then. */
+  /** The exit code with which the node was left down for good; null until then. */
   finalCode: number | null;
-  /** The number of crashes since it last ran for long. */
+  /** The number of crashes since the node last ran for `BACKOFF_RESET_MS`. */
   deaths: number;
-  /** The reason of its last failure, as the node reported it. */
+  /** The cause of the node's last failure, as the node reported it. */
   reason: string | null;
-  /** Cancels the timer of its restart, or of the reset of its restart delay. */
+  /** Cancels the pending timer, which either restarts the node or resets its restart delay. */
   cancelTimer: () => void;
-  /** Resolves when its process and its output have ended; it may be restarted after that. */
+  /** Resolves when the node's current process has exited and its output has been read. */
   over: Promise<void>;
 }
 
-/** Runs the nodes of a plan until it is stopped. */
+/**
+ * Runs the nodes of a local cluster as child processes, and restarts those that crash, until it is
+ * stopped.
+ */
 export class Supervisor {
   /** Resolves when every node has started, or has ended for good. */
   readonly served: Promise<void>;
@@ -188,7 +193,10 @@ export class Supervisor {
     });
   }
 
-  /** Goes on without a node. A start needs a majority of the members, and a running cluster any node. */
+  /**
+   * Leaves a node down for good. The cluster fails if no node is left, or if this node never
+   * started and the rest are not a majority of the members.
+   */
   #leaveDown(
     slot: Slot,
     { code, reason }: { readonly code: number; readonly reason: string },

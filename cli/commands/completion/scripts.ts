@@ -5,7 +5,7 @@ import { type Command, flagsOf, walk } from "../../command.ts";
 import type { Flag } from "../../flag.ts";
 import { COMMON_FLAGS } from "../../parse/common_flags.ts";
 
-/** A node of the tree of commands, and the words that may follow. */
+/** A command, with the subcommands and flags that may follow it. */
 export interface CommandNode {
   /** The words that lead here, such as `raftkv member add`. */
   readonly path: string;
@@ -13,7 +13,7 @@ export interface CommandNode {
   readonly flags: readonly Flag[];
 }
 
-/** Returns the nodes of the program and of all its commands. */
+/** Returns a `CommandNode` for `raftkv` itself, and one for each command and subcommand. */
 export async function commandNodesOf(
   commands: readonly Command[],
 ): Promise<readonly CommandNode[]> {

@@ -7,20 +7,20 @@ import type { Row } from "./rows.ts";
 /** The titles of the columns. */
 export const HEADING: string = columns("MEMORY", "KEYS", "NAME");
 
-/** Returns a row, indented by its depth. A key has no count. */
+/** Formats a row, indented by its depth. The count column is empty for a single key. */
 export function lineOf(row: Row): string {
   const count = "key" in row ? "" : row.count.toLocaleString("en");
   return columns(sizeText(row.memoryBytes), count, "  ".repeat(row.depth) + nameOf(row));
 }
 
-/** Returns a number of bytes in the largest binary unit of which it has at least one. */
+/** Formats a number of bytes in the largest unit that it reaches, up to GiB: `8.6 MiB`. */
 export function sizeText(bytes: number): string {
   const power = [3, 2, 1].find((each) => bytes >= 1_024 ** each);
   if (power === undefined) return `${bytes} B`;
   return `${(bytes / 1_024 ** power).toFixed(1)} ${"KMG"[power - 1]}iB`;
 }
 
-/** Returns a name as other commands take it. */
+/** Returns the name of a row, in the form that other commands accept as an argument. */
 function nameOf(row: Row): string {
   if ("key" in row) return printableKey(row.key);
   if ("restOf" in row) return "(the rest)";

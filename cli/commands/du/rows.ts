@@ -4,33 +4,42 @@ import type { Client, ReadOptions } from "@raftkv/client";
 import { compareKeys } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 
-/** The sums over some keys. */
+/** The number and total size of a group of keys. */
 interface Sizes {
   readonly count: number;
   readonly sizeBytes: number;
   readonly memoryBytes: number;
 }
 
-/** A folder, a key, or the entries of the folder `restOf` that the limit leaves out. */
+/**
+ * One row of `raftkv du`: a folder, a key, or the total of those entries of the folder `restOf`
+ * that `--limit` leaves out.
+ */
 export type Row =
   & ({ readonly prefix: string } | { readonly key: string } | { readonly restOf: string })
   & Sizes
   & {
-    /** The number of listed folders that it is in. */
+    /** The nesting level of the row in the output; 0 at the top. */
     readonly depth: number;
   };
 
-/** A folder, and the most entries to list of it. */
+/** The folder to list, and the maximum number of entries to show for it. */
 export interface Listing extends ReadOptions {
   readonly prefix: string;
   readonly limit: number;
 }
 
-/** Each opened folder is another scan of most keys. */
+/**
+ * The deepest level to which folders are expanded. Each expanded folder costs another scan of most
+ * keys.
+ */
 const DEPTH_MAX = 5;
 const PAGE_ROWS = 500;
 
-/** Yields a folder, and then its largest entries. It opens those with more than half of its memory. */
+/**
+ * Yields the row of a folder, and then its largest entries. A subfolder with more than half of the
+ * top folder's memory is expanded too.
+ */
 export async function* largestRows(client: Client, listing: Listing): AsyncGenerator<Row> {
   const read = (prefix: string) => client.sizes({ ...listing, prefix, collapse: true });
   const top = await read(listing.prefix);

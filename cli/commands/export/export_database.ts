@@ -16,7 +16,7 @@ import { ServerPaths } from "../../deno_kv/server_paths.ts";
 const VALUE_BYTES_MAX = 65_536;
 const NOTHING = "nothing was written";
 
-/** Exports to a path or URL. */
+/** Exports a Deno KV database of the cluster to a new SQLite file, or to the server at a URL. */
 export async function exportDatabase(
   invocation: Invocation<"stale", "database">,
   location: string,

@@ -8,13 +8,17 @@ import { CommandFailure } from "../../failures.ts";
 
 type Status = Awaited<ReturnType<Client["status"]>>;
 
-/** Returns the status after a comparison, or the reason why there is none. */
+/**
+ * Makes the members compare their contents. Returns the cluster status with the result, or the
+ * error if they cannot.
+ */
 export async function compareContents(invocation: Invocation): Promise<Status | CommandFailure> {
   const failure = (reason: string, code: string) =>
     new CommandFailure(`Cannot compare the contents: ${reason}`, { code });
   await using client = connectFor(invocation);
   try {
-    // A large store needs a long time limit, which must not delay these two refusals.
+    // These two requests use the short timeout, so that a missing majority or an old cluster
+    // version is reported soon. Only the comparison needs the long one.
     await client.members();
     const { clusterVersion = 0 } = await client.status();
     const { state: needed } = VERSIONS.contentHashes;
@@ -29,7 +33,7 @@ export async function compareContents(invocation: Invocation): Promise<Status | 
   }
 }
 
-/** Whether members differ, now or since an earlier comparison. */
+/** Whether the members' contents differ, according to this comparison or an earlier one. */
 export function hasDifference({ comparison, nodes }: Status): boolean {
   return (comparison?.sides.length ?? 0) > 1 ||
     nodes.some(({ host }) => host?.difference !== undefined);

@@ -1,4 +1,5 @@
-// Judges the responses of the nodes, each store by itself.
+// Turns the responses of the nodes into a health report. Nodes of different stores are evaluated
+// separately.
 
 import type { HealthAnswer } from "@raftkv/core/api";
 import type { Finding } from "@raftkv/core/api/findings";
@@ -6,7 +7,10 @@ import { type Split, splitsIn } from "./splits.ts";
 import { type Silence, type Survey, viewsIn } from "./survey.ts";
 import { findingsIn, mergeFindings, type WriteRefusal, writeRefusalOf } from "./views.ts";
 
-/** The health of a node, and its findings or the reason why it did not send its status. */
+/**
+ * One endpoint's part of the report: why it did not respond, or else its health and findings.
+ * `unchecked` is the reason if it responded but did not send its status.
+ */
 export type NodeHealth =
   | Silence
   | HealthAnswer & {
@@ -18,14 +22,17 @@ export type NodeHealth =
 
 /** The report of `raftkv health`. */
 export interface HealthReport {
-  /** The endpoints, in their order. */
+  /** The result for each endpoint, in the order in which the endpoints were given. */
   readonly nodes: readonly NodeHealth[];
-  /** Each finding once: those of the splits, the other critical ones, then the warnings. */
+  /**
+   * The findings without duplicates: first those about splits, then the other critical ones, then
+   * warnings.
+   */
   readonly findings: readonly Finding[];
   readonly splits: readonly Split[];
 }
 
-/** Returns the report on a survey. */
+/** Builds the health report from the responses that {@linkcode survey} has collected. */
 export function judge({ given, found }: Survey): HealthReport {
   const views = [...viewsIn(given), ...found];
   const splits = splitsIn(views);
@@ -46,7 +53,10 @@ export function judge({ given, found }: Survey): HealthReport {
   return { nodes, findings, splits };
 }
 
-/** The findings that a split may cause. Their remedies could replace the data of the wrong side. */
+/**
+ * The kinds of findings that a split brain may cause. During a split their usual remedies are
+ * withheld, because they could overwrite the data of the wrong side.
+ */
 const SYMPTOMS: ReadonlySet<Finding["kind"]> = new Set(["member", "link", "backup"]);
 
 function duringSplit(finding: Finding): Finding {

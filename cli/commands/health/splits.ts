@@ -1,22 +1,29 @@
-// Finds nodes that take writes apart from each other: two stores, or two leaders of one store.
+// Detects a split brain: nodes that belong to different stores, or follow different leaders of one
+// store.
 
 import type { Finding } from "@raftkv/core/api/findings";
 import { groupByStore } from "@raftkv/core/identity/internal";
 import { storeOf, type View } from "./views.ts";
 
-/** The responses of the node at a URL. */
+/** The health and status that the node at `endpoint` has reported. */
 export interface NodeView extends View {
   readonly endpoint: string;
-  /** Whether it has served a linearizable read in the same term, after all nodes had been seen. */
+  /**
+   * Whether the node served a linearizable read, still in the same term, after all nodes had been
+   * asked once. That proves that its leader has a quorum.
+   */
   readonly isLeaderConfirmed?: boolean;
-  /** Whether that read lacked a revision that a leader with the same id and term had shown before. */
+  /**
+   * Whether, after that read, the node was behind a revision that a leader with the same id and
+   * term had reported earlier. That reveals a copy of a member.
+   */
   readonly lacksWrites?: boolean;
 }
 
-/** The nodes of one store, or those that follow one leader. */
+/** One side of a split: the nodes of one store, or the nodes that follow one leader. */
 type Side = readonly NodeView[];
 
-/** Groups of nodes that must not serve side by side. */
+/** A split brain: groups of nodes that accept writes independently of each other. */
 export interface Split {
   readonly kind: "stores" | "leaders";
   readonly sides: readonly Side[];
@@ -25,14 +32,17 @@ export interface Split {
   readonly finding: Finding;
 }
 
-/** Returns the splits that the views prove. */
+/** Returns each split brain that the nodes' responses prove. */
 export function splitsIn(views: readonly NodeView[]): readonly Split[] {
   const stores = storesIn(views);
   const leaders = rivalLeadersIn(views.filter(({ isLeaderConfirmed }) => isLeaderConfirmed));
   return [...stores.length > 1 ? [splitOfStores(stores)] : [], ...leaders.map(splitOfLeaders)];
 }
 
-/** Returns the sides of each store whose nodes name several leaders, as they also do in an election. */
+/**
+ * For each store whose nodes name different leaders, returns the nodes grouped by leader. This
+ * alone proves no split, because it also happens during an election.
+ */
 export function rivalLeadersIn(views: readonly NodeView[]): readonly (readonly Side[])[] {
   // A copy of a member has its id, and may even have its term.
   const leaderOf = ({ status, lacksWrites = false }: NodeView) =>
@@ -42,7 +52,10 @@ export function rivalLeadersIn(views: readonly NodeView[]): readonly (readonly S
     .filter((sides) => sides.length > 1);
 }
 
-/** Returns the leaders that have the id and term of this leader: it itself at any URL, and its copies. */
+/**
+ * Returns the nodes of the same store that claim to be leader with the id and term of `view`: that
+ * node itself, under any URL, and any copy of it.
+ */
 export function namesakesOf(view: NodeView, views: readonly NodeView[]): readonly NodeView[] {
   const { nodeId, term } = view.status ?? {};
   const store = storesIn(views.filter(isServing)).find((side) => side.includes(view)) ?? [];
@@ -51,7 +64,7 @@ export function namesakesOf(view: NodeView, views: readonly NodeView[]): readonl
   );
 }
 
-/** Returns the revision of the node that has responded, or 0. */
+/** Returns the revision that the responding node reports for itself; 0 if it reports none. */
 export function ownRevisionOf(view: NodeView): number {
   return ownStatusOf(view)?.revision ?? 0;
 }
@@ -91,7 +104,10 @@ function splitOfStores(sides: readonly Side[]): Split {
   return { kind: "stores", sides, toStop, finding: { ...CRITICAL, problem, remedy } };
 }
 
-/** Returns the nodes of the other stores, if one serving store alone lists all their URLs as its own. */
+/**
+ * Returns the nodes that occupy the addresses of another store's members. The result is empty
+ * unless exactly one serving store lists the URLs of all other nodes as its own members.
+ */
 function intrudersIn(sides: readonly Side[]): Side {
   const othersOf = (side: Side) => sides.filter((other) => other !== side).flat();
   const owners = sides.filter((side) => {

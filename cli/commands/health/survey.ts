@@ -1,4 +1,4 @@
-// Asks the nodes for what `raftkv health` judges.
+// Collects the health and status of the nodes for `raftkv health`.
 
 import { type Client, KvError } from "@raftkv/client";
 import { namesakesOf, type NodeView, ownRevisionOf, ownUrlOf, rivalLeadersIn } from "./splits.ts";
@@ -12,22 +12,31 @@ export interface Silence {
 
 /** The responses of all nodes. */
 export interface Survey {
-  /** Those of the endpoints, in their order. */
+  /** The results of the given endpoints, in their order. */
   readonly given: readonly (NodeView | Silence)[];
-  /** Those from the URLs of members that an endpoint does not reach. */
+  /**
+   * The responses of further members, which an endpoint reported as unreachable and which were then
+   * asked directly.
+   */
   readonly found: readonly NodeView[];
 }
 
-/** Runs a request with a client of each endpoint alone. A `KvError` counts as silence. */
+/**
+ * Runs `request` once for each endpoint, with a client for that endpoint only. A `KvError` counts
+ * as no response.
+ */
 export type RequestEach = (
   endpoints: readonly string[],
   request: (client: Client) => Promise<View>,
 ) => Promise<readonly (NodeView | Silence)[]>;
 
-/** The wait for a member that is not among the endpoints, and probably down. */
+/** The timeout for probing a member that is not among the endpoints, and is probably down. */
 const PROBE_MS_MAX = 500;
 
-/** Examines the endpoints. It asks further only if a member is missed, or several leaders are named. */
+/**
+ * Asks each endpoint for its health and status. It also probes members that are reported as
+ * unreachable, and checks with linearizable reads if the nodes name several leaders.
+ */
 export async function survey(
   endpoints: readonly string[],
   requestEach: RequestEach,
@@ -61,7 +70,10 @@ export function viewsIn(results: Survey["given"]): readonly NodeView[] {
   return results.flatMap((result) => "error" in result ? [] : [result]);
 }
 
-/** Leaves out the silent endpoints if every member has responded at another one. */
+/**
+ * Drops the endpoints that did not respond, provided that every member has responded at some other
+ * endpoint.
+ */
 export function withoutUnusedEndpoints(responses: Survey): Survey {
   const views = viewsIn(responses.given);
   const responded = new Set(views.map(({ health }) => health.nodeId));

@@ -1,15 +1,15 @@
-// Compares what several nodes see. One node cannot tell a stopped member from a cut link, and a node
-// says that it is well while the disks of others refuse its writes.
+// Combines the reports of several nodes. A single node cannot tell a stopped member from a broken
+// link, and may report itself healthy while full disks on other nodes block its writes.
 
 import type { ClusterStatusAnswer, HealthAnswer } from "@raftkv/core/api";
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
 import { nameSetting } from "@raftkv/core/api/setting-names/internal";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 
-/** The responses of one node. */
+/** The health and cluster status that one node has reported. */
 export interface View {
   readonly health: HealthAnswer;
-  /** Absent if the node has refused it, or has not joined yet. */
+  /** The cluster status; absent if the request for it failed, or the node has not joined yet. */
   readonly status?: ClusterStatusAnswer;
   /** Whether a linearizable read has failed. */
   readonly lacksQuorum?: boolean;
@@ -17,7 +17,10 @@ export interface View {
   readonly unchecked?: string;
 }
 
-/** Returns the store of a node. Earlier releases name its id only in the status. */
+/**
+ * Returns the ids of a node's cluster and store. Earlier releases report the store id only in the
+ * status.
+ */
 export function storeOf({ health, status }: View): StoreIdentity {
   return { clusterId: health.clusterId, storeId: health.storeId ?? status?.storeId };
 }
@@ -27,7 +30,7 @@ export type WriteRefusal = "no_leader" | "quota_exceeded" | "storage_full" | "ti
 
 /** Returns the reason why a put through a node would fail; undefined if no view shows one. */
 export function writeRefusalOf(view: View, all: readonly View[]): WriteRefusal | undefined {
-  // The status is the later of the two.
+  // Prefer the status, which was requested after the health.
   const { leaderId } = view.status ?? view.health;
   if (leaderId === null || view.lacksQuorum === true) return "no_leader";
   if (view.health.quotaFull || view.status?.memory?.level === "full") return "quota_exceeded";
@@ -55,7 +58,10 @@ function lacksDiskSpace(views: readonly View[], leaderId: string): boolean {
   return full.has(leaderId) || (full.size > 0 && 2 * running.difference(full).size <= voters.size);
 }
 
-/** Returns the findings of a node. A member that only this node misses is reported as a cut link. */
+/**
+ * Returns the findings from one node's status. A member that this node cannot reach, but another
+ * node can, is reported as a broken link rather than as down.
+ */
 export function findingsIn(view: View, all: readonly View[]): readonly Finding[] {
   const { status } = view;
   if (status === undefined) return [];
@@ -74,13 +80,13 @@ export function findingsIn(view: View, all: readonly View[]): readonly Finding[]
     const ends = [{ id: status.nodeId, url: own?.url }, node] as const;
     const link = cutLink(ends, hasLeader ? "warning" : "critical");
     links.push({ ...link, ...node.silentSince && { since: node.silentSince } });
-    // The skew is from the clock of another node.
+    // The clock skew in `seen` is relative to another node, so it does not apply here.
     return { ...seen, clockSkewMs: 0 };
   });
   return criticalFirst([...links, ...findingsOf({ ...status, nodes })]);
 }
 
-/** Returns each finding of several nodes once. */
+/** Merges the findings of several nodes, and drops duplicates. */
 export function mergeFindings(findings: readonly Finding[]): readonly Finding[] {
   // Each node reports on all members, and their figures differ a little.
   const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ [\d.]+ /g, " ");
@@ -89,8 +95,10 @@ export function mergeFindings(findings: readonly Finding[]): readonly Finding[] 
 }
 
 /**
- * Returns the finding with the better onset. A member was up until the last node lost its link to it.
- * Of nodes that did not see a trouble begin, the one that has seen it longest knows most.
+ * Of two reports of one problem, returns the one with the better start time. An exact time beats an
+ * inexact one. Of two exact times the later wins, because a member was up until the last node lost
+ * its link to it. Of two inexact times the earlier wins, because that node has seen the problem
+ * longest.
  */
 function betterDated(one: Finding, other: Finding): Finding {
   const a = one.since;

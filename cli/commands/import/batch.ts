@@ -5,7 +5,7 @@ import { LIMITS } from "@raftkv/core";
 import type { PlacedPair } from "../../sources/input.ts";
 import type { Pair } from "../../sources/pair.ts";
 
-/** Stores all of the pairs at one revision, or none. Their keys differ. */
+/** Stores key-value pairs atomically, at one revision. No key occurs twice among them. */
 export type PairWriter = (pairs: readonly Pair[]) => Promise<unknown>;
 
 /** A pair, with the number of pairs before it in the input. */
@@ -16,15 +16,18 @@ export interface NumberedPair extends PlacedPair {
 /** The most operations of a transaction. */
 export const BATCH_PAIRS_MAX: number = LIMITS.commitOperationsMax;
 
-/** Each unit of a size is at most three bytes, so a batch fits into a request of 1.5 MiB. */
+/**
+ * The limits of a batch. Each unit that `sizeOf` counts takes at most three bytes, so a batch fits
+ * in a request of 1.5 MiB.
+ */
 const IMPORT_BATCH: BatchLimits<NumberedPair> = {
   itemsMax: BATCH_PAIRS_MAX,
   sizeMax: 400_000,
-  // A key is not JSON yet, and an escape has six bytes.
+  // The key counts twice, because JSON may escape a character as six bytes.
   sizeOf: ({ pair }) => 2 * pair.key.length + pair.value.json.length,
 };
 
-/** Pairs with different keys, in the order of the input. */
+/** The key-value pairs for one transaction, in input order. It accepts each key only once. */
 export class PairBatch extends Batch<NumberedPair> {
   readonly #keys = new Set<string>();
 

@@ -5,7 +5,10 @@ import { bytesOf, unescapeBytes } from "@raftkv/core/codec";
 import type { EtcdPair } from "@raftkv/server/etcd-client";
 import type { Format, Pair } from "../../sources/pair.ts";
 
-/** Leaves room for the key in a request. */
+/**
+ * The largest JSON of a value that is sent through the native API. It leaves space for the key in
+ * the request.
+ */
 const JSON_BYTES_MAX = 1_500_000;
 
 /** Whether an import writes a pair through etcd's API. Only exports of stores have such pairs. */
@@ -13,9 +16,12 @@ export function needsEtcdApi(pair: Pair, format: Format): boolean {
   return (format === "raftkv" || format === "etcd") && beyondLimits(pair) !== null;
 }
 
-/** Returns a pair in the form of etcd; null if the native API takes it, or neither does. */
+/**
+ * Converts a pair that only etcd's API can store. Returns null if the native API accepts the pair,
+ * or if neither API does.
+ */
 export function beyondLimits({ key: name, value: raw }: Pair): EtcdPair | null {
-  // A character has at most three bytes for each of its units.
+  // UTF-8 takes at most three bytes for each UTF-16 code unit.
   const isSmall = 3 * name.length <= LIMITS.keyBytesMax &&
     3 * raw.json.length <= LIMITS.valueBytesMax;
   if ((isSmall && name.isWellFormed()) || !raw.json.startsWith('"')) return null;

@@ -15,10 +15,13 @@ import { describeLeased } from "../../sources/pair.ts";
 import { refusalOf } from "../../sources/stored_form.ts";
 
 const KEYS_SHOWN = 10;
-/** A note cuts a key of this length. */
+/** The length at which a key is truncated in a note. */
 const KEY_COLUMNS = 80;
 
-/** Reads an input to its end. Its result and its exit code do not depend on the cluster. */
+/**
+ * Reads the whole input, and prints what an import would store. The cluster is asked only for
+ * warnings, so the result and the exit code do not depend on it.
+ */
 export async function dryRun(
   invocation: Invocation,
   { input: { format, notes, warning, pairs }, skip, signal }: {
@@ -69,7 +72,10 @@ export async function dryRun(
   return EXIT.ok;
 }
 
-/** Returns the notes that need the cluster, or the reason why they are missing. */
+/**
+ * Asks the cluster what the import would replace, and whether the token, the quota and the history
+ * allow it. Returns warnings about that, or one that says why it could not check.
+ */
 export async function askCluster(
   invocation: Invocation,
   { sizes, signal, compacts }: {
@@ -108,7 +114,7 @@ function describeReplaced(keys: readonly string[]): string | null {
   return keys.length === 0 ? null : `would replace ${describeValues(keys)}`;
 }
 
-/** Counts the values of some keys, and names the first keys. */
+/** Returns a text such as `2 values: a, b`, with at most the first ten keys. */
 export function describeValues(keys: readonly string[]): string {
   const names = [...keys.slice(0, KEYS_SHOWN).map(shown), ...keys.length > KEYS_SHOWN ? ["…"] : []];
   return `${counted(keys.length, "value")}: ${names.join(", ")}`;

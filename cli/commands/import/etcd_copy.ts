@@ -16,14 +16,17 @@ const BATCH: BatchLimits<EtcdPair> = {
 };
 const LEASES_AT_ONCE = 16;
 
-/** One import, and its counts. */
+/** Copies the keys and leases of a running etcd into the cluster, and counts them. */
 export class EtcdCopy implements ImportCounts {
-  /** The keys without a lease that are stored or skipped. They come first in the next attempt, too. */
+  /**
+   * The number of keys without a lease that are stored or skipped. Another attempt also copies
+   * those keys first, so this is the value for `--skip`.
+   */
   done = 0;
   stored = 0;
   unknown = 0;
   leases = 0;
-  /** The keys whose lease has ended before they were stored. */
+  /** The number of keys whose lease ended before they were stored. */
   expired = 0;
   readonly #source: EtcdSource;
   readonly #target: EtcdTarget;
@@ -37,7 +40,8 @@ export class EtcdCopy implements ImportCounts {
 
   /** Copies the keys of a revision, except the first `skip` without a lease. */
   async run(revision: number, skip: number): Promise<void> {
-    // They wait for the end, so that a short lease does not expire during a long import.
+    // Keys with a lease are copied last, so that a short lease does not expire during a long
+    // import.
     const leased: EtcdPair[] = [];
     const unleased = this.#unleased({ revision, skip, leased });
     for await (const batch of batchesOfStream(unleased, BATCH)) {
@@ -45,7 +49,8 @@ export class EtcdCopy implements ImportCounts {
       this.done += batch.length;
     }
     const claims = await this.#copyLeases(leased);
-    // The oldest claim holds a lock, so each gets a revision of its own, in their order.
+    // The oldest key under a lock's name holds the lock, so each of these keys is stored at its own
+    // revision, in the original order.
     claims.sort((a, b) => Number(a.createRevision) - Number(b.createRevision));
     for (const claim of claims) await this.#store([claim]);
   }
@@ -54,7 +59,7 @@ export class EtcdCopy implements ImportCounts {
     { revision, skip, leased }: { revision: number; skip: number; leased: EtcdPair[] },
   ): AsyncGenerator<EtcdPair> {
     for await (const pair of this.#source.pairs(revision)) {
-      // A copy does not keep its whole page in memory.
+      // Copy the bytes, because a view would keep its whole page in memory.
       const copyOf = (bytes: Uint8Array) => Uint8Array.from(bytes);
       if (pair.lease !== 0) {
         leased.push({ ...pair, key: copyOf(pair.key), value: copyOf(pair.value) });
@@ -63,7 +68,10 @@ export class EtcdCopy implements ImportCounts {
     }
   }
 
-  /** Copies several leases at once. After a failure it awaits the others, so that the counts are final. */
+  /**
+   * Copies the leases concurrently, and returns the keys of locks and elections, which are not
+   * stored yet. After a failure it awaits the copies in flight, so that the counts are final.
+   */
   async #copyLeases(leased: readonly EtcdPair[]): Promise<EtcdPair[]> {
     const claims: EtcdPair[] = [];
     const failures: unknown[] = [];
@@ -82,7 +90,7 @@ export class EtcdCopy implements ImportCounts {
     return claims;
   }
 
-  /** Grants a lease and stores its keys, except the claims, which it returns. */
+  /** Grants a lease and stores its keys, except for those of locks and elections, which it returns. */
   async #copyLease(lease: EtcdPair["lease"], pairs: readonly EtcdPair[]): Promise<EtcdPair[]> {
     const seconds = await this.#source.grantedSeconds(lease);
     if (seconds === null) {
@@ -109,7 +117,10 @@ export class EtcdCopy implements ImportCounts {
   }
 }
 
-/** Whether a key waits for a lock or an election: etcd's clients end such a key with its lease. */
+/**
+ * Whether a key looks like that of a lock or an election. etcd's clients end such a key with the id
+ * of its lease.
+ */
 function isClaim({ key, lease }: EtcdPair): boolean {
   const name = new TextDecoder().decode(key);
   return name.endsWith(lease.toString(16)) || name.endsWith(`${lease}`);

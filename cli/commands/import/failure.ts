@@ -28,7 +28,7 @@ export async function openSource(
   }
 }
 
-/** Returns a failure that names the place in the input and how to continue. */
+/** Returns the error for a failed import. It names the place in the input, and says how to continue. */
 export function explainFailure(
   { before, pair, error }: ImportFailure,
   { stored = 0, unknown = 0, signal, isDry = false }: {
@@ -59,7 +59,10 @@ export function explainFailure(
   });
 }
 
-/** The refusals that the next pair need not meet. */
+/**
+ * The error codes that are caused by one key or value, so that the import can go on if that pair is
+ * skipped.
+ */
 const OF_ONE_PAIR: readonly string[] = [
   "body_too_large",
   "invalid_body",

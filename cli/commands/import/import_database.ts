@@ -17,7 +17,7 @@ import { ServerPaths } from "../../deno_kv/server_paths.ts";
 
 const KEYS_SHOWN = 10;
 
-/** Imports the database at a path or URL. */
+/** Imports the Deno KV database in a SQLite file, or on the server at a URL. */
 export async function importDatabase(
   invocation: Invocation<"dry-run", "database" | "skip">,
   location: string,

@@ -1,4 +1,4 @@
-// Imports a running etcd, and lets the revisions of the cluster continue above its own.
+// Imports a running etcd, and raises the cluster's revision above etcd's.
 
 import { type Client, KvError } from "@raftkv/client";
 import { escapeBytes, toBinaryString } from "@raftkv/core/codec";
@@ -24,7 +24,7 @@ import { describeKey, EtcdTarget } from "../../etcd/target.ts";
 
 const KEYS_SHOWN = 10;
 
-/** The keys of one revision, except the first `skip` without a lease. */
+/** The keys to read from etcd: all at `revision`, except for the first `skip` keys without a lease. */
 interface SourcePart {
   readonly source: EtcdSource;
   readonly revision: number;
@@ -114,14 +114,14 @@ async function store(
 
 /** Returns the keys of an import that the cluster has already; null if the token may not read them. */
 async function replacedKeys(client: Client, part: SourcePart): Promise<readonly string[] | null> {
-  // An empty cluster spares etcd a second reading.
+  // If the cluster is empty, nothing is replaced, and etcd need not be read an extra time.
   if (await client.count({ prefix: "" }).catch(nullIfRefused) === 0) return [];
   const { sizes } = await survey(part);
   const { footprint, existing } = await sizes.measure(client);
   return footprint === null ? null : existing;
 }
 
-/** Reads etcd to its end, and keeps no values. */
+/** Reads all keys of etcd, and returns the first keys, the lease ids and the sizes of the values. */
 async function survey({ source, revision, skip }: SourcePart) {
   const firstKeys: string[] = [];
   const leases = new Set<number | bigint>();

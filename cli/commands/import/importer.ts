@@ -1,5 +1,6 @@
-// Stores pairs in concurrent transactions, and reports up to which one all are stored. A transaction
-// takes one revision, so that a large import leaves room in the history for what came before it.
+// Stores key-value pairs in concurrent transactions, and tracks how many at the start of the input
+// are certainly stored. A transaction takes only one revision, so that a large import does not push
+// earlier revisions out of the history.
 
 import { type Kv, KvError, put, type Timers } from "@raftkv/client";
 import { isInDoubt } from "../../failures.ts";
@@ -8,12 +9,21 @@ import type { PlacedPair } from "../../sources/input.ts";
 import type { Pair } from "../../sources/pair.ts";
 import type { ImportCounts } from "./stop_report.ts";
 
-/** The transactions in flight: enough to hide round trips, few enough to leave room for others. */
+/**
+ * The maximum number of transactions in flight: enough to hide round trips, but few enough to leave
+ * capacity for other clients.
+ */
 export const IMPORT_CONCURRENCY: number = 16;
-/** The total size of their pairs: with more, the leader's heartbeats would be late. */
+/**
+ * The maximum total size of the transactions in flight. With more, the leader's heartbeats would be
+ * late.
+ */
 export const IMPORT_BYTES: number = 2_097_152;
 
-/** The time for which a pair waits for further ones, as from a slow pipe. */
+/**
+ * How long an incomplete batch waits for more pairs before it is sent, as when the input is a slow
+ * pipe.
+ */
 const LINGER_MS = 200;
 
 /** The result of an import. */
@@ -22,27 +32,26 @@ export interface ImportResult {
   readonly stored: number;
   /** The number of pairs that were skipped because they had a lease. */
   readonly leased: number;
-  /** The reason why it ended early; null if it is complete. */
+  /** Why the import stopped early; null if it is complete. */
   readonly failure: ImportFailure & Pick<ImportCounts, "unknown"> | null;
 }
 
-/** The early end of an import. */
+/** Where and why an import stopped early. */
 export interface ImportFailure {
-  /** The number of pairs before the first one that may not be stored. */
+  /** The number of pairs in the input before the first one that was not certainly stored. */
   readonly before: number;
-  /** That one; undefined if it could not be read. */
+  /** The first pair that was not certainly stored; undefined if it could not be read. */
   readonly pair: Pair | undefined;
   readonly error: unknown;
 }
 
-/** The options of an import. */
 export interface ImportOptions {
   readonly pairs: AsyncIterable<PlacedPair> | Iterable<PlacedPair>;
   /** Returns the writer of a pair. Only pairs of the same writer share a transaction. */
   readonly writerOf: (pair: Pair) => PairWriter;
   /** Runs a callback after a delay, unless the returned function is called first. */
   readonly after: Timers["after"];
-  /** The number of pairs to skip because they are stored; 0 if not given. */
+  /** The number of pairs at the start of the input to skip (`--skip`); 0 if not given. */
   readonly skip?: number;
   /** The most transactions in flight; {@linkcode IMPORT_CONCURRENCY} if not given. */
   readonly concurrency?: number;
@@ -53,13 +62,13 @@ export interface ImportOptions {
 }
 
 /**
- * Returns the writer for the native API.
+ * Returns a `PairWriter` that uses RaftKV's own API, as opposed to etcd's.
  *
  * @param onReplaced Called after each write with the number of its keys that had a value.
  */
 export function writerFor(kv: Kv, onReplaced?: (count: number) => void): PairWriter {
   return async (pairs) => {
-    // The refusal of a put speaks of its key and value, not of an operation.
+    // A single pair is sent as a put, whose error names the key or value rather than an operation.
     const { results } = pairs.length === 1
       ? { results: [await kv.put(pairs[0]!.key, pairs[0]!.value)] }
       : await kv.txn().then(...pairs.map(({ key, value }) => put(key, value))).commit();
@@ -68,8 +77,9 @@ export function writerFor(kv: Kv, onReplaced?: (count: number) => void): PairWri
 }
 
 /**
- * Imports until the end or the first failure, then waits for the current requests. Of two pairs
- * with the same key, the later is sent after the earlier is stored, so that its value remains.
+ * Stores pairs until the input ends or one fails, then waits for the requests in flight. If a key
+ * occurs twice, the later pair is sent only after the earlier one is stored, so that the later
+ * value wins.
  */
 export async function importPairs(options: ImportOptions): Promise<ImportResult> {
   const { skip = 0 } = options;
@@ -94,9 +104,9 @@ export async function importPairs(options: ImportOptions): Promise<ImportResult>
 /** Collects pairs into batches, and sends those in order. */
 class BatchSender {
   stored = 0;
-  /** The pairs of transactions whose outcome is unknown. */
+  /** The number of pairs in transactions whose outcome is unknown. */
   unknown = 0;
-  /** The failure that is first in the input. */
+  /** Of all failures so far, the one that comes earliest in the input. */
   failure: ImportFailure | null = null;
   readonly #options: ImportOptions;
   readonly #inFlight = new Map<PairBatch, Promise<void>>();
@@ -140,7 +150,8 @@ class BatchSender {
 
   async #send(batch: PairBatch, writer: PairWriter): Promise<void> {
     while (!this.#hasRoomFor(batch)) await Promise.race(this.#inFlight.values());
-    // A batch keeps its place until all before it are stored, so the import cannot run far past a refusal.
+    // A batch counts as in flight until all earlier ones have finished, so that the import cannot
+    // run far past a failed one.
     const done = Promise.all([...this.#inFlight.values(), this.#store(batch.items, writer)]);
     this.#inFlight.set(batch, done.then(() => void this.#inFlight.delete(batch)));
   }
@@ -153,7 +164,10 @@ class BatchSender {
       !others.some((other) => other.sharesKeyWith(batch)));
   }
 
-  /** Stores pairs, unless one before them has failed. */
+  /**
+   * Stores a batch, unless an earlier pair has failed. A rejected batch is halved until the pair at
+   * fault is found.
+   */
   async #store(items: readonly NumberedPair[], writer: PairWriter): Promise<void> {
     const { signal, onStored } = this.#options;
     const { before, pair } = items[0]!;
@@ -174,7 +188,10 @@ class BatchSender {
   }
 }
 
-/** Whether a transaction had no effect, and would fail again as it is. */
+/**
+ * Whether a single pair may have caused the error: the transaction had no effect, and a retry would
+ * fail again.
+ */
 function mayBeCausedByOne(error: unknown): boolean {
   return !isInDoubt(error) && !(error instanceof KvError && error.retryable);
 }

@@ -24,12 +24,18 @@ export class ImportSizes {
     this.#batches++;
   }
 
-  /** Adds a key of an import that compacts the history, so that its revisions do not count. */
+  /**
+   * Adds a key without counting revisions for it. This is for an import from etcd, which compacts
+   * the history anyway.
+   */
   addSize(key: string, sizeBytes: number): void {
     this.#sizes.set(key, sizeBytes);
   }
 
-  /** Reads the values that the pairs would replace. */
+  /**
+   * Reads the values that the import would replace, and estimates its effect on the store and the
+   * history.
+   */
   measure(client: Client): Promise<Measured & { readonly existing: readonly string[] }> {
     return measureWrites(client, { sizes: this.#sizes, revisions: this.#batches });
   }

@@ -2,20 +2,24 @@
 
 import { counted } from "../../parse/units.ts";
 
-/** The keys of an import that has no request in flight. */
+/** The final counts of an import that stopped early, once no request is in flight. */
 export interface ImportCounts {
-  /** The keys at the start of the source that are stored or skipped, without a gap. */
+  /**
+   * The number of keys at the start of the source that are all stored or skipped. It is the value
+   * for `--skip`.
+   */
   readonly done: number;
-  /** The keys that this run has stored, including those after a gap. */
+  /** The number of keys that this run has stored, including any beyond the first `done`. */
   readonly stored: number;
-  /** The keys of writes whose outcome is unknown. */
+  /** The number of keys in writes whose outcome is unknown. */
   readonly unknown: number;
 }
 
 /**
  * Returns the end of the error message: the counts, and how to continue.
  *
- * @param past The number of keys up to the one that has failed, if it would fail again.
+ * @param past The value for `--skip` that also skips the failed key. It is given only if that key
+ * would fail again.
  */
 export function describeStop({ done, stored, unknown }: ImportCounts, past?: number): string {
   const clauses = [];

@@ -1,4 +1,4 @@
-// Makes a change of the members, and finds out what came of it if the response does not tell.
+// Sends a membership change, and finds out whether it took effect if the response does not say.
 
 import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
 import { isOtherStore } from "@raftkv/core/identity/internal";
@@ -7,16 +7,22 @@ import type { Invocation } from "../../command.ts";
 import { connectFor, endpointsOf, timeoutMsOf } from "../../connect/connection.ts";
 import { countIn } from "../../parse/units.ts";
 
-/** A change of the members. */
+/** A membership change to request, and how to recognize that it has taken effect. */
 export interface Change {
   readonly request: MembersBody;
-  /** Whether the members are as requested. `before` are those from before the request. */
+  /**
+   * Whether `members` shows the requested change. `before` is the member list from before the
+   * request.
+   */
   readonly isMade: (members: MembersAnswer, before: MembersAnswer) => boolean;
   /** Whether a node that joins or moves may request the same change by itself. */
   readonly mayBeMadeByNode: boolean;
 }
 
-/** The members after a change, and whether they differ from those before it. */
+/**
+ * The member list after a change. `isNew` is false if the change had already been made before this
+ * request.
+ */
 export interface Changed {
   readonly response: MembersAnswer;
   readonly isNew: boolean;
@@ -24,7 +30,7 @@ export interface Changed {
   readonly endpoints: readonly string[];
 }
 
-/** Refusals that may mean that the change was made already. */
+/** The error codes that may mean that the change had already been made. */
 const MADE_ALREADY: ReadonlySet<string> = new Set([
   "already_member",
   "member_not_found",
@@ -34,8 +40,9 @@ const MADE_ALREADY: ReadonlySet<string> = new Set([
 const PAUSE_MS = 100;
 
 /**
- * Makes a change. After an unknown outcome it succeeds if the members show the change. So it does after
- * a refusal if a node has been faster, unless there is an --expected-index.
+ * Requests a membership change. If the outcome is unknown, it reads the member list, and succeeds
+ * if that shows the change. It does the same after a refusal if a joining or moving node may have
+ * made the change first, unless `--expected-index` is given.
  */
 export async function changeMembers(
   invocation: Invocation<never, "expected-index">,
@@ -45,7 +52,8 @@ export async function changeMembers(
   const body = withExpectedIndex(invocation, request);
   const given = endpointsOf(invocation);
   await using client = connectFor(invocation);
-  // The asked node may stop or leave, and the others must tell the result.
+  // Learn the members first: the node that gets the request may stop or leave, and the others must
+  // then report the result.
   const before = await client.members({ consistency: "stale" });
   try {
     const response = await output.track(client.changeMembers(body));
@@ -66,7 +74,7 @@ export async function changeMembers(
   }
 }
 
-/** Adds the expected index of the flags to a change. */
+/** Adds the value of `--expected-index`, if given, to the body of a request. */
 export function withExpectedIndex(
   invocation: Invocation<never, "expected-index">,
   body: MembersBody,

@@ -155,7 +155,10 @@ async function takeIn(
   return EXIT.ok;
 }
 
-/** Returns the newest member at a URL; it may have started, and even vote, by now. */
+/**
+ * Returns the newest member with this URL, preferring one that does not vote yet. The new member
+ * may already have started and become a voter.
+ */
 function memberAt(url: string, { members }: MembersAnswer): MemberJson | undefined {
   const here = members.filter((member) => member.url === new URL(url).origin);
   return here.find(({ role }) => role === "candidate" || role === "learner") ?? here.at(-1);
@@ -167,7 +170,7 @@ function count({ members }: MembersAnswer): string {
 }
 
 async function parseUrl(invocation: Invocation, address: string): Promise<string> {
-  // Only with a port: a bare word is more likely an id in the wrong place.
+  // Add a scheme only if there is a port: a bare word is more likely an id in the wrong place.
   const url = /:\d+$/.test(address) ? withScheme(invocation, address) : address;
   // Loaded when needed, because most subcommands do not need the server.
   const { parseNodeUrl } = await import("@raftkv/server");

@@ -64,7 +64,10 @@ export async function waitForPromotion(
   }
 }
 
-/** Requests the promotion, and returns the members unless that is refused for good. */
+/**
+ * Requests the promotion once, and returns the member list. A temporary failure, such as
+ * `not_caught_up`, is returned in `refusal`; a permanent one is thrown.
+ */
 async function promoted(
   client: Kv,
   { id, request, isRepeated }: {

@@ -13,10 +13,10 @@ interface Pooled {
   users: number;
 }
 
-/** Keeps the clients that were used last. */
+/** An LRU cache of cluster clients, one for each token. */
 export class ClientPool {
   readonly #open: OpenClient;
-  /** In the order of their last use. */
+  /** The clients, least recently used first. */
   readonly #byToken = new Map<string | undefined, Pooled>();
 
   constructor(open: OpenClient) {

@@ -1,4 +1,4 @@
-// Answers requests of KV Connect by sending them to a cluster.
+// Serves KV Connect requests by forwarding them to a cluster.
 
 import {
   ByteBudget,
@@ -24,15 +24,18 @@ import { reasonOf } from "../../failures.ts";
 import type { ClientPool } from "./client_pool.ts";
 
 const STOPPING = "The proxy is stopping.";
-/** The size of the large requests that may wait for the cluster. Programs repeat further ones. */
+/**
+ * The total size of the large requests that the proxy holds at a time. It rejects further ones, and
+ * their programs retry them.
+ */
 const PENDING_BYTES_MAX = 33_554_432;
 
-/** The handler of a proxy. */
+/** The request handler of `raftkv proxy`, which forwards KV Connect requests to the cluster. */
 export class Forwarder {
   readonly #clients: ClientPool;
   readonly #onUnavailable: (reason: string) => void;
   readonly #pending = new Set<Promise<HttpResponse>>();
-  /** It lets as many bytes wait for it as it holds. */
+  /** Half of the limit, because a budget queues as many bytes as it admits. */
   readonly #budget = new ByteBudget(PENDING_BYTES_MAX / 2);
   #isClosing = false;
 
@@ -42,7 +45,7 @@ export class Forwarder {
     this.#onUnavailable = onUnavailable;
   }
 
-  /** Answers a request; never rejects. */
+  /** Returns the response to a request; never rejects. */
   async handle(request: HttpRequest): Promise<HttpResponse> {
     if (this.#isClosing) return failureResponse(new ApiError("stopping", STOPPING));
     if (request.path === "/livez") return textResponse(200, "ok\n");
@@ -64,8 +67,9 @@ export class Forwarder {
   }
 
   /**
-   * Refuses new requests, waits for the current ones, and ends the watches. A request that takes longer
-   * fails: after a broken connection its program would send it again.
+   * Refuses new requests, waits up to `drainMsMax` for the current ones, and ends the watches. A
+   * request that takes longer gets an error response. If its connection just broke, its program
+   * would send it again.
    */
   async close(drainMsMax: number): Promise<void> {
     this.#isClosing = true;
@@ -80,7 +84,7 @@ export class Forwarder {
     { body, headers, sendHead, awaitRoom }: HttpRequest,
   ): Promise<HttpResponse> {
     const { operation, database, token } = route;
-    // Retries may outlast the buffer of the listener.
+    // Copy the body, because retries may outlast the listener's buffer.
     const message = new Uint8Array(body);
     if (operation === "watch") return success("octet-stream", await this.#watch(route, message));
     using held = this.#clients.acquire(token);
@@ -102,7 +106,11 @@ export class Forwarder {
     }
   }
 
-  /** Forwards a write. One that must not come twice goes on only when the program has the head of its response. */
+  /**
+   * Forwards a write. If applying it twice would do harm, the proxy sends the response headers to
+   * the program before it forwards the write, so that the program does not retry after a broken
+   * connection.
+   */
   async #write(
     client: KvConnectClient,
     { database, message, sendHead }: {
@@ -136,7 +144,7 @@ export class Forwarder {
     return new ReadableStream({
       start: (controller) => first.done ? controller.close() : controller.enqueue(first.value),
       async pull(controller) {
-        // The program opens a watch that has ended again, and then learns the reason.
+        // On an error, just end the stream. The program reopens the watch, and gets the error then.
         const frame = await frames.next().then(({ value }) => value, () => undefined);
         if (cancelled.signal.aborted) return;
         if (frame === undefined) controller.close();
@@ -163,7 +171,10 @@ export class Forwarder {
     }
   }
 
-  /** Returns the failure for an error. `outcome` is that of a request that was interrupted. */
+  /**
+   * Converts a thrown error into the failure to send. `outcome` is used for errors that carry none,
+   * as when a request is interrupted.
+   */
   #failureToSend(error: unknown, outcome: Outcome): Failure {
     if (error instanceof KvError || error instanceof ApiError) return error;
     return this.#isClosing
@@ -172,7 +183,7 @@ export class Forwarder {
   }
 }
 
-/** Returns a message, or null if it is malformed: the node says why. */
+/** Decodes a message. Returns null if it is malformed, in which case the node will report why. */
 function decoded<Message>(codec: MessageCodec<Message>, bytes: Uint8Array): Message | null {
   try {
     return codec.decode(bytes);
@@ -185,7 +196,10 @@ function success(subtype: string, body: HttpResponse["body"]): HttpResponse {
   return { status: 200, headers: { "content-type": `application/${subtype}` }, body };
 }
 
-/** Replaces the absolute URLs of version 1, which would lead the program past the proxy. */
+/**
+ * Points the absolute endpoint URLs of KV Connect version 1 at the proxy. Otherwise the program
+ * would bypass it.
+ */
 function redirected(metadata: DatabaseMetadata, url: string): DatabaseMetadata {
   const endpoints = metadata.endpoints.map((each) =>
     URL.canParse(each.url) ? { ...each, url } : each
@@ -193,7 +207,7 @@ function redirected(metadata: DatabaseMetadata, url: string): DatabaseMetadata {
   return { ...metadata, endpoints };
 }
 
-/** The destination of a request, and its sender. */
+/** The database and operation that a request addresses, and the token that it carries. */
 interface Route {
   readonly database: string;
   readonly operation: "metadata" | "snapshot_read" | "atomic_write" | "watch";
@@ -223,12 +237,15 @@ export interface Failure extends KvErrorDetail {
   readonly message: string;
 }
 
-/** The status of a failure of the cluster that a retry would meet again. */
+/**
+ * The HTTP status that replaces a 5xx status for an error that is not retryable, so that the
+ * program does not retry.
+ */
 const FAILED_DEPENDENCY = 424;
 
 /**
- * Returns a failure as plain text. Clients of KV Connect repeat a request after any status from 500
- * on, so only a request that certainly had no effect may get one.
+ * Returns the plain-text response for a failure. KV Connect clients retry after any 5xx status, so
+ * only a request that certainly had no effect may get one.
  */
 export function failureResponse({ code, message, retryable, outcome }: Failure): HttpResponse {
   if (outcome === "unknown") {

@@ -1,4 +1,4 @@
-// Runs a proxy from its flags to its stop.
+// Starts `raftkv proxy` from its flags, and runs it until it is stopped.
 
 import { KvConnectClient } from "@raftkv/client/kv-connect";
 import { Reminder } from "@raftkv/core/reminder/internal";
@@ -14,13 +14,19 @@ import { durationMsIn } from "../../parse/units.ts";
 import { ClientPool, type OpenClient } from "./client_pool.ts";
 import { Forwarder } from "./forwarder.ts";
 
-/** Long enough for the restart of a cluster: a write in doubt fails the program after it. */
+/**
+ * The default timeout, long enough for a cluster to restart. After it, a write with an unknown
+ * outcome becomes an error in the program.
+ */
 const TIMEOUT_MS_DEFAULT = 30_000;
-/** The time for current requests at a stop; container engines kill after ten seconds. */
+/**
+ * How long a stopping proxy waits for requests in flight. Container engines kill it after ten
+ * seconds.
+ */
 const DRAIN_MS_MAX = 5_000;
 
 /**
- * Serves at an address until the program is asked to stop.
+ * Runs the proxy at the address `listen` until the process is asked to stop.
  *
  * @throws {UsageError} if a flag is wrong
  */
@@ -35,7 +41,7 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
   }
   const note = throttledNotes(invocation);
   const open = openerOf(invocation, note);
-  // A wrong endpoint is to fail the command, not each request.
+  // Open a client now, so that an invalid endpoint fails the command rather than each request.
   await asUsage(() => open(undefined)).close();
   const forwarder = new Forwarder(new ClientPool(open), note);
   using stop = stopSignal(context);

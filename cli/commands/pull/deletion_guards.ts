@@ -1,5 +1,5 @@
-// The limits of `pull --delete`: the folder that it refuses, the files that it spares, and the store
-// that it does not trust.
+// Safety checks of `pull --delete`. It refuses the root directory, never deletes the command's
+// credentials, and stops deleting if an empty store has replaced the old one.
 
 import { existsSync } from "node:fs";
 import { dirname, relative, resolve, sep } from "node:path";
@@ -18,7 +18,10 @@ export function isRoot(folder: string): boolean {
   return real !== null && dirname(real) === real;
 }
 
-/** Returns the test for the credentials of a command, and for what `--exclude` names by a full path. */
+/**
+ * Returns a predicate for the files that `--delete` must keep: the command's own token and
+ * certificate files, and those that `--exclude` names by an absolute path.
+ */
 export function sparedBy(
   invocation: Invocation<never, "exclude">,
   folder: string,
@@ -34,14 +37,20 @@ export function sparedBy(
   return (name, found) => isNamed(name) || paths.some((path) => leadsTo(path, found));
 }
 
-/** Looks anew each time, since a credential may be renewed while a watcher runs. */
+/**
+ * Whether `path` refers to `file`. It is not cached, because a credential may be renewed during
+ * `pull --watch`.
+ */
 function leadsTo(path: string, file: Deno.FileInfo): boolean {
   if (!existsSync(path)) return false;
   const { dev, ino } = Deno.statSync(path);
   return dev === file.dev && ino === file.ino;
 }
 
-/** The stores from which the states of a watcher have come. */
+/**
+ * Tracks which store `pull --watch` reads from, to detect that the store was replaced by one that
+ * began empty.
+ */
 export class Lineage {
   readonly #client: Pick<Client, "health">;
   #store: StoreIdentity = {};
@@ -52,19 +61,20 @@ export class Lineage {
   }
 
   /**
-   * Whether a store that began empty has replaced that of the last state.
+   * Whether `state` comes from a store that began empty and has replaced the store of the previous
+   * state.
    *
-   * @throws {KvError} if no node names its store
+   * @throws {KvError} if no node responds
    */
   async breaksAt(state: Pick<MirrorState, "revision">, signal: AbortSignal): Promise<boolean> {
-    // The retry of a command must not need a node.
+    // A retry of the reload command has the same state, and must work without a reachable node.
     if (state === this.#last) return false;
     const store = await this.#client.health({ signal });
     // The store of an earlier release has no id.
     const isReplaced = isOtherStore(this.#store, store) || state.revision < this.#last.revision;
     this.#store = { ...this.#store, ...store };
     this.#last = state;
-    // A restore or a recovery begins beyond the leap.
+    // A restored or recovered store has a revision of at least `REVISION_LEAP`.
     return isReplaced && state.revision < REVISION_LEAP;
   }
 }

@@ -1,18 +1,22 @@
-// The content of a key's file: what `sync` would read as its value.
+// Converts a key's value into the content of its file, so that `sync` would read the same value
+// back.
 
 import type { RawValue } from "@raftkv/client";
 import { isJsonName, readValue } from "../../sources/folder.ts";
 import { storedFormOf } from "../../sources/stored_form.ts";
 
-/** A key, by its name in the folder. */
+/**
+ * A key to write as a file. `name` is the key without the prefix, and so the file's path in the
+ * folder.
+ */
 export interface Wanted {
   readonly name: string;
   readonly raw: RawValue;
-  /** Whether a text goes into a `.json` file as it is, without quotes. */
+  /** Whether a string value is written to a `.json` file as it is, without JSON quotes (`--raw`). */
   readonly isRaw?: boolean;
 }
 
-/** Returns the bytes of the file. */
+/** Returns the content of the file for a key. */
 export function contentOf(wanted: Wanted): Uint8Array {
   return isJson(wanted) ? new TextEncoder().encode(`${wanted.raw.json}\n`) : wanted.raw.bytes;
 }
@@ -37,7 +41,10 @@ export function hasContent(
   }
 }
 
-/** Whether a JSON file gets a string that was probably meant as the whole file, as after `put --file`. */
+/**
+ * Whether a `.json` file would get a quoted string that itself looks like a JSON document. That is
+ * probably a mistake, as after `put --file`.
+ */
 export function isQuotedJson(wanted: Wanted): boolean {
   return isJson(wanted) && /^"(?: |\\[nrt])*[[{]/.test(wanted.raw.json);
 }

@@ -1,12 +1,16 @@
-// The names of keys that may be paths within a folder.
+// Checks whether the name of a key is safe to use as a path within a folder.
 
 import { withItsFolders } from "../../sources/folder.ts";
 import { sizeOfText } from "../../sources/stored_form.ts";
 
-/** The limit of the common file systems for one part of a path. */
+/** The maximum length of one path component on common file systems. */
 const PART_BYTES_MAX = 255;
 
-/** Separators, streams, endings that Windows drops, and short names, which may stand for a hidden one. */
+/**
+ * Path components that are unsafe on Windows: those with a separator, a stream marker or another
+ * reserved character, those with an ending that Windows drops, and 8.3 short names, which may stand
+ * for a hidden file.
+ */
 const WINDOWS_SPECIAL = /[\\:*?"<>|\p{Cc}]|[. ]$|~\d/u;
 const WINDOWS_DEVICE = /^(?:con|conin\$|conout\$|prn|aux|nul|(?:com|lpt)[\d¹²³]) *(?:\.|$)/i;
 
@@ -15,7 +19,7 @@ export function isHidden(part: string): boolean {
   return /^\p{Default_Ignorable_Code_Point}*\./u.test(part);
 }
 
-/** Returns the reason why a name, with slashes, cannot be that of a file; null if it can. */
+/** Returns why a slash-separated name cannot be used as the path of a file; null if it can. */
 export function refusalOfName(name: string, os: string = Deno.build.os): string | null {
   const parts = name.split("/");
   if (name.startsWith("/")) return "its name begins with a slash, which PREFIX may lack";
@@ -29,7 +33,10 @@ export function refusalOfName(name: string, os: string = Deno.build.os): string 
   return os === "windows" && parts.some(isSpecial) ? "its name is special on Windows" : null;
 }
 
-/** Returns the form that names share if a file system may take them for one. */
+/**
+ * Normalizes the case and Unicode form of a name. Names with the same result may be the same file
+ * on some file systems.
+ */
 export function foldedName(name: string): string {
   return name.toUpperCase().toLowerCase().normalize();
 }

@@ -1,8 +1,8 @@
-// Notices that the files of a watcher were replaced or deleted, by whichever pull.
+// Lets `pull --watch` notice that its files were replaced or deleted, by itself or by another pull.
 
 import { join } from "node:path";
 
-/** The inode and the time of each file, by its name in the folder. */
+/** The inode and modification time of each file, by its name in the folder. */
 export type FileVersions = ReadonlyMap<string, string>;
 
 /** Returns the versions of those files that exist. */
@@ -19,7 +19,7 @@ export function versionsOf(folder: string, names: Iterable<string>): FileVersion
   return versions;
 }
 
-/** Whether both have the same files in the same versions. */
+/** Whether two `FileVersions` list the same files in the same versions. */
 export function areSame(a: FileVersions, b: FileVersions): boolean {
   return a.size === b.size && a.entries().every(([name, version]) => b.get(name) === version);
 }

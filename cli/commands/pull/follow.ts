@@ -2,29 +2,30 @@
 
 import { retryPauseMs } from "../../pause.ts";
 
-/** Changes that never pause are taken after this many times to settle. */
+/** If changes never pause, `follow` acts anyway after this many settle periods. */
 const SETTLES_MAX = 10;
 
-/** The part of a mirror that tells of changes. */
+/** The part of a mirror that `follow` needs: the current state, and the stream of later states. */
 export interface Changing<State> {
   readonly state: State;
   states(): AsyncIterator<State>;
 }
 
-/** The work for each state, and its clock. */
+/** The action that `follow` runs for each state, and its timing. */
 export interface FollowOptions<State> {
-  /** Resolves to whether it has succeeded. */
+  /** Acts on a state, and resolves to whether that succeeded. */
   readonly act: (state: State) => Promise<boolean>;
   readonly settleMs: number;
   /** Resolves after a time, or as soon as the signal is aborted. */
   readonly pause: (durationMs: number, signal: AbortSignal) => Promise<void>;
-  /** Ends it after the present action. It must also end the states of the mirror. */
+  /** Ends `follow` after the current action. The same signal must also end the mirror's `states()`. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Acts on the present state, and again after each burst of changes, one action at a time. It repeats a
- * failed action after a growing pause, or sooner after a change, which may be the correction.
+ * Calls `act` with the current state, and again after each burst of changes, one call at a time. A
+ * failed call is retried after a growing pause, or sooner after a change, because the change may
+ * fix the failure.
  */
 export async function follow<State>(
   mirror: Changing<State>,

@@ -1,11 +1,15 @@
-// The hidden files that a pull keeps in its folder for a while.
+// The temporary hidden files that `raftkv pull` creates in its folder.
 
 import { createHash } from "node:crypto";
 import { lstatSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { syncDirectory } from "@raftkv/storage";
 
-/** The staged files, and the mark of a pending reload. Pulls of other prefixes have other names. */
+/**
+ * The hidden files of a pull: new contents that are staged before a rename, and a marker file that
+ * says that the reload command still has to run. Their names include a hash of the prefix, so that
+ * pulls of different prefixes do not collide.
+ */
 export class OwnFiles {
   readonly #folder: string;
   readonly #stem: string;
@@ -34,7 +38,7 @@ export class OwnFiles {
     }
   }
 
-  /** Whether the file system takes names that differ only in case for one. It writes a file to learn that. */
+  /** Whether the file system is case-insensitive. It writes a temporary file to find out. */
   ignoresCase(): boolean {
     const path = this.stagedPath("");
     Deno.openSync(path, { createNew: true, write: true }).close();
@@ -45,12 +49,15 @@ export class OwnFiles {
     }
   }
 
-  /** Whether files have changed since the command last succeeded, in this process or an earlier one. */
+  /**
+   * Whether the marker file exists: files have changed since the reload command last succeeded, in
+   * this process or an earlier one.
+   */
   get isReloadPending(): boolean {
     return exists(this.#mark);
   }
 
-  /** Records durably that the command must run. */
+  /** Durably creates the marker file, which says that the reload command must run. */
   async markReload(): Promise<void> {
     if (this.isReloadPending) return;
     try {
@@ -62,7 +69,7 @@ export class OwnFiles {
     await syncDirectory(this.#folder);
   }
 
-  /** Records that the command has succeeded. */
+  /** Removes the marker file, after the reload command has succeeded. */
   clearReload(): void {
     rmSync(this.#mark, { force: true });
   }

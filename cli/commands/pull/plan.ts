@@ -1,26 +1,27 @@
-// Compares the keys of one revision with a folder. It never looks through a link within the folder.
+// Compares the keys of one revision with a folder. It never follows a symbolic link within the
+// folder.
 
 import { join } from "node:path";
 import type { IsExcluded } from "../../sources/exclusion.ts";
 import { hasContent, type Wanted } from "./file_content.ts";
 import { foldedName, foldersOf, isHidden, refusalOfName } from "./file_name.ts";
 
-/** A folder, and the rules for its files. */
+/** The folder that a pull writes to, and the rules for which files it may touch. */
 export interface Target {
   readonly folder: string;
   readonly isExcluded: IsExcluded;
   readonly mayDelete: boolean;
   /** Whether a file or folder must not be deleted. The name of a folder ends in a slash. */
   readonly isSpared: (name: string, found: Deno.FileInfo) => boolean;
-  /** Whether its file system takes names that differ only in case for one. */
+  /** Whether the folder's file system is case-insensitive. */
   readonly ignoresCase: () => boolean;
 }
 
 /** A file to create or to replace. */
 export interface Write extends Wanted {
-  /** The file that it replaces; null if there is none. */
+  /** The existing file that this write replaces; null if there is none. */
   readonly old: Deno.FileInfo | null;
-  /** The deepest of its folders that exists; empty for the target itself. */
+  /** The deepest existing folder on the file's path; empty for the target folder itself. */
   readonly nearestFolder: string;
 }
 
@@ -29,17 +30,24 @@ export interface PullPlan {
   readonly writes: readonly Write[];
   /** The regular files to delete. */
   readonly deletions: readonly string[];
-  /** The files, and then the folders, that must go first, because a write needs their names. */
+  /**
+   * The files and folders that must be deleted before the writes, because they occupy a path that a
+   * write needs. A folder comes after its contents.
+   */
   readonly obstacles: readonly string[];
   readonly skipped: readonly { readonly name: string; readonly reason: string }[];
-  /** The keys that have a file afterwards. */
+  /**
+   * The names of all keys that have a file after the pull, whether it is written or already up to
+   * date.
+   */
   readonly files: readonly string[];
   /** The existing folders in which files of these keys are staged. */
   readonly folders: ReadonlySet<string>;
 }
 
 /**
- * Returns the plan for the keys of a prefix. It changes nothing.
+ * Compares the keys with the folder, and returns what to write, delete and skip. It changes
+ * nothing.
  *
  * @throws {Error} if a folder cannot be read
  */
@@ -66,7 +74,7 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
   for (const wanted of usable) {
     const { name } = wanted;
     const location = disk.locationOf(name, deletions);
-    // Of the keys `a` and `a/b`, the one that the folder already shows wins, and otherwise `a/b`.
+    // Of the keys `a` and `a/b`, the one that already has a file wins, and otherwise `a/b`.
     if ("reason" in location || location.old === null && keyFolders.has(name)) {
       const reason = "reason" in location
         ? location.reason
@@ -92,7 +100,10 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
   };
 }
 
-/** The names of the keys and their folders, for a file system that may ignore case. */
+/**
+ * Detects names of keys or folders that differ only in case or Unicode form, and so collide on a
+ * case-insensitive file system.
+ */
 class Spellings {
   /** The first spelling of each folded name. */
   readonly #first = new Map<string, string>();
@@ -120,22 +131,22 @@ class Spellings {
   }
 }
 
-/** The location of a key's file, or the reason why it has none. */
+/** Where a key's file goes and what is there now, or the reason why it cannot be written. */
 type Location =
   | { readonly reason: string }
   | Pick<Write, "old" | "nearestFolder"> & Pick<PullPlan, "obstacles">;
 
-/** Everything in the target. */
+/** All entries of the target folder, grouped by whether a pull may delete them. */
 interface Listing {
   /** The regular files that are not hidden, excluded or spared. */
   readonly files: string[];
-  /** The folders that were read, each after those in it. */
+  /** The folders that were read, each listed after its subfolders. */
   readonly folders: string[];
-  /** The rest, which no pull deletes. */
+  /** All other entries, which a pull never deletes. */
   readonly others: string[];
 }
 
-/** The present content of the target. */
+/** A cached view of the files that are currently in the target folder. */
 class Disk {
   readonly #target: Target;
   readonly #found = new Map<string, Deno.FileInfo | null>();
@@ -168,7 +179,10 @@ class Disk {
     return { old: null, nearestFolder, obstacles };
   }
 
-  /** Returns the content of a folder and the folder itself, if the deletions leave no file in it; else null. */
+  /**
+   * If `deletions` removes every file in a folder, returns those files, the subfolders and the
+   * folder itself, in an order in which they can be deleted. Otherwise returns null.
+   */
   #emptied(folder: string, deletions: ReadonlySet<string>): string[] | null {
     const { files, folders, others } = this.listing;
     const isWithin = (name: string) => name.startsWith(`${folder}/`);

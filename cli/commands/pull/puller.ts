@@ -1,4 +1,4 @@
-// Brings one revision to a folder, reports it, and runs the command.
+// Writes the keys of one revision to a folder, prints the changes, and runs the reload command.
 
 import { existsSync } from "node:fs";
 import type { Invocation } from "../../command.ts";
@@ -13,16 +13,16 @@ import { OwnFiles } from "./own_files.ts";
 import { planPull, type PullPlan, type Target } from "./plan.ts";
 import { writePlan } from "./write.ts";
 
-/** A command that runs for this long gets a note. */
+/** A reload command that runs for this long causes a warning. */
 const SLOW_COMMAND_MS = 30_000;
 
-/** The choices of a command line. */
+/** The arguments and flags of `raftkv pull`. */
 export interface PullGoal extends Omit<Target, "ignoresCase"> {
   readonly prefix: string;
   readonly deletionsMax: number;
   readonly isDry: boolean;
   readonly isRaw: boolean;
-  /** The command with its arguments; empty if there is none. */
+  /** The reload command with its arguments; empty if there is none. */
   readonly command: readonly string[];
 }
 
@@ -32,7 +32,7 @@ export interface Snapshot {
   readonly keys: readonly Wanted[];
 }
 
-/** The pulls of one command line. */
+/** Updates the folder and runs the reload command, once or with `--watch` for each new revision. */
 export class Puller {
   /** Whether the next pull deletes the files that have no key. */
   mayDelete: boolean;
@@ -44,9 +44,12 @@ export class Puller {
   /** The notes of the last pull, which the next one does not repeat. */
   #notes = new Set<string>();
   #isFirst = true;
-  /** The files as the command has last seen them, or as they were at the start. */
+  /** The versions of the files when the reload command last succeeded, or else at the start. */
   #loaded: FileVersions | undefined;
-  /** Whether the command has yet to succeed. Unlike the mark in the folder, no other pull clears this. */
+  /**
+   * Whether the reload command still has to succeed. Unlike the marker file in the folder, this
+   * cannot be cleared by another pull.
+   */
   #isReloadDue = false;
 
   constructor(
@@ -63,7 +66,8 @@ export class Puller {
   }
 
   /**
-   * Changes the files, and runs the command if it is due. Returns the number of skipped keys.
+   * Updates the files, and runs the reload command if it is due. Returns the number of skipped
+   * keys.
    *
    * @throws {CommandFailure} if the files cannot or may not change, or the command fails
    */

@@ -1,4 +1,4 @@
-// Reads a prefix for a pull, once or for as long as it runs.
+// The entry point of `raftkv pull`, which reads a prefix once, or follows it with `--watch`.
 
 import type { MirrorState } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
@@ -27,14 +27,14 @@ type PullInvocation = Invocation<
   "exclude" | "max-delete" | "settle"
 >;
 
-/** A pull that has begun. */
+/** What a running `raftkv pull` needs, with or without `--watch`. */
 interface Pulling {
   readonly prefix: string;
   readonly puller: Puller;
   readonly signal: AbortSignal;
 }
 
-/** Runs the command. */
+/** Runs `raftkv pull`. */
 export async function pull(invocation: PullInvocation): Promise<ExitCode> {
   const goal = goalOf(invocation);
   using stop = stopSignal(invocation.context);
@@ -48,7 +48,8 @@ export async function pull(invocation: PullInvocation): Promise<ExitCode> {
 function goalOf(invocation: PullInvocation): PullGoal {
   const { flags, positionals: [prefix = "", folder = ""] } = invocation;
   const command = programIn(invocation, ["PREFIX", "FOLDER"]);
-  // An unset variable of the shell must mean neither the whole store nor the present folder.
+  // An empty argument, as from an unset shell variable, must mean neither the whole store nor the
+  // current folder.
   if (prefix === "") throw new UsageError("Cannot use an empty PREFIX");
   if (folder === "") throw new UsageError("Cannot use an empty FOLDER");
   if (!flags.has("watch") && flags.get("settle") !== undefined) {
@@ -80,7 +81,10 @@ async function pullOnce(invocation: PullInvocation, pulling: Pulling): Promise<v
   throw new CommandFailure(message, { code: "invalid_key" });
 }
 
-/** Unlike a mirror, a list has every write that was acknowledged before it, and a time limit. */
+/**
+ * Reads the prefix with a list. Unlike a mirror, a list includes every write that was acknowledged
+ * before it, and has a timeout.
+ */
 async function readOnce(invocation: Invocation, { prefix, signal }: Pulling): Promise<Snapshot> {
   await using client = connectFor(invocation);
   const { revision } = await client.listPage({ prefix, limit: 1, signal });
@@ -108,7 +112,7 @@ async function keepPulling(
       await puller.pull(snapshotOf(state));
       lastFailure = null;
     } catch (error) {
-      // Each attempt stages its files under new names.
+      // Each attempt stages its files under new names, so drop those to recognize a repeated error.
       const failure = reasonOf(error).replaceAll(/[\da-f-]{36}\.tmp/g, "");
       if (failure !== lastFailure && !signal.aborted) await invocation.output.fail(error);
       lastFailure = failure;

@@ -1,4 +1,5 @@
-// Carries out the plan of a pull: first everything that is likely to fail, then the renames.
+// Applies the plan of a pull. It first does everything that is likely to fail, such as staging the
+// new contents, and then renames the files into place.
 
 import { rmSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -12,18 +13,18 @@ import { foldersOf } from "./file_name.ts";
 import type { OwnFiles } from "./own_files.ts";
 import type { PullPlan, Write } from "./plan.ts";
 
-/** The surroundings of a plan. */
+/** The options of {@linkcode writePlan}. */
 export interface WriteOptions {
   readonly folder: string;
   readonly own: OwnFiles;
-  /** Whether a command must run after the change. */
+  /** Whether a reload command must run after the change. */
   readonly hasCommand: boolean;
-  /** Ends the staging. It does not end the renames. */
+  /** Aborts the staging of files. Once the renames have begun, it has no effect. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Changes the files, and leaves no staged one behind.
+ * Writes and deletes the files of a plan. It removes its staged files even if it fails.
  *
  * @throws {CommandFailure} with the exit code 3 if only some files may have changed
  */
@@ -94,7 +95,10 @@ async function proveWritable(path: string): Promise<void> {
   await Deno.remove(path);
 }
 
-/** Changes all names in one synchronous step, which keeps the time with mixed revisions short. */
+/**
+ * Renames and deletes all files in one synchronous step, so that the folder mixes two revisions
+ * only briefly.
+ */
 async function commit(
   { obstacles, deletions }: PullPlan,
   { folder, staged }: { readonly folder: string; readonly staged: Map<string, string> },
@@ -112,7 +116,8 @@ async function commit(
   };
   const gone = new Set(obstacles);
   for (const name of obstacles) change(name, Deno.removeSync);
-  // The folders of obstacles are gone, or are those of a rename.
+  // These parent folders need no sync of their own: each is deleted too, or is synced for a rename
+  // below.
   changed.clear();
   for (const [name, source] of staged) {
     change(name, (path) => {
@@ -121,7 +126,8 @@ async function commit(
       staged.delete(name);
     });
   }
-  // A file that has kept its old content may still refer to the others.
+  // After a failure, delete nothing more: a file that kept its old content may still refer to those
+  // files.
   const rest = failures.length > 0 ? [] : deletions.filter((name) => !gone.has(name));
   for (const name of rest) change(name, (path) => rmSync(path, { force: true }));
   for (const path of ["", ...changed].map((name) => join(folder, name))) {
@@ -136,7 +142,7 @@ async function commit(
   throw new CommandFailure(message, { code: CODE, exitCode: EXIT.unknown });
 }
 
-/** Returns the reason of the system, without the call and the paths that follow it. */
+/** Returns the operating system's error message, without the call and the paths that Deno appends. */
 function causeOf(error: unknown): string {
   const cause = printable(reasonOf(error).replace(/(?<=\(os error \d+\)).*/s, ""));
   return (error as NodeJS.ErrnoException).code === "EBUSY"

@@ -20,7 +20,7 @@ import { printable } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
 import { queueStoreOf, requireQueue } from "./store.ts";
 
-/** The messages that a command line names, and their number. */
+/** The failed messages that the command line selects, and their number. */
 type Selected = FailedSelection & { readonly count: number };
 
 /** Retries failed messages. It fails if one of them cannot be retried. */
@@ -82,7 +82,10 @@ async function select(
   return { database, ids, count: ids.length };
 }
 
-/** Shows the progress of a change, and says how far it got if it stops. */
+/**
+ * Runs a retry or discard with a progress bar. If it stops early, the error says how many messages
+ * are done.
+ */
 async function apply(
   { context, output }: Invocation,
   { total, work }: { readonly total: number; work(options: ChangeOptions): Promise<Handled> },

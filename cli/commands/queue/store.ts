@@ -7,7 +7,10 @@ import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { printableJson } from "../../terminal/printable.ts";
 
-/** Returns the requests that the tools for queues need. */
+/**
+ * Adapts a client to the `QueueStore` interface, which the functions for inspecting and changing
+ * queues use.
+ */
 export function queueStoreOf(client: Client): QueueStore {
   const read = ({ succeeded }: { readonly succeeded: boolean }) => succeeded;
   return {

@@ -46,7 +46,10 @@ export async function forceNewCluster(
   return EXIT.ok;
 }
 
-/** Returns the id of the directory's member if it has the given name, or if none is given. */
+/**
+ * Returns the id of the member that owns the directory, if `name` matches that member or is null.
+ * Otherwise returns `name`.
+ */
 function idIn({ identity }: DirectoryReport, name: NodeId | null): NodeId {
   const owner = identity?.nodeId;
   if (owner !== undefined && hasName(owner, name ?? owner)) return owner;
@@ -54,7 +57,7 @@ function idIn({ identity }: DirectoryReport, name: NodeId | null): NodeId {
   return name;
 }
 
-/** Returns the explanation that is shown before the question. */
+/** Returns the explanation that is shown before the confirmation prompt. */
 function explain(report: DirectoryReport): string {
   return [
     describeOwner(report),

@@ -23,17 +23,18 @@ import { newPoint, REVISION_LEAP } from "../snapshot/new_cluster.ts";
 
 /** The initial data of the new cluster. */
 export interface Rebuilt {
-  /** The data for the storage. */
+  /** The snapshot and log with which the new data directory is created. */
   readonly initialData: Omit<InitialData, "sequence">;
-  /** The state in it. */
+  /** The state machine with the recovered keys. */
   readonly machine: KvStateMachine;
-  /** The last revision of the old cluster that it has. */
+  /** The last revision of the old cluster that the recovered state includes. */
   readonly lastRevision: number;
 }
 
 /**
- * Treats all entries of the member as committed. Some of them may never have been acknowledged, but
- * without them acknowledged writes could be lost.
+ * Builds the initial data of a new single-member cluster from one member's storage. It treats all
+ * log entries as committed. Some of them may never have been acknowledged, but without them
+ * acknowledged writes could be lost.
  */
 export async function rebuildFrom(
   store: Storage,
@@ -84,7 +85,10 @@ export async function rebuildFrom(
   };
 }
 
-/** Returns the refusal of a directory whose log only a program can apply. */
+/**
+ * Returns the error for a directory that holds a program's own state machine, whose log only that
+ * program can apply.
+ */
 export function programFailure(): CommandFailure {
   return new CommandFailure(
     "Cannot recover the state machine of a program: Start the program on this directory, save a " +
@@ -93,7 +97,10 @@ export function programFailure(): CommandFailure {
   );
 }
 
-/** Refuses a log with damaged entries: no other member can send them any more. */
+/**
+ * Throws if the state needs a log entry or a snapshot that is corrupt, because no other member is
+ * left to send it.
+ */
 function checkWhole(recovered: DurableState): void {
   const covered = recovered.snapshot?.last.index ?? 0;
   const lost = recovered.entries.find((entry) => isCorrupt(entry) && entry.index > covered);

@@ -9,7 +9,7 @@ const PAUSE_MS = 1_000;
 const TIMEOUT_MS = 2_000;
 const FAILURES_TO_UNLIST = 3;
 
-/** A URL to check, and the receivers of the results. */
+/** The URL of a health check, and where its results go. */
 interface Check {
   readonly url: URL;
   readonly listing: Pick<Listing, "setServing">;
@@ -33,7 +33,10 @@ export function parseCheck(text: string | undefined): URL | null {
   );
 }
 
-/** Tells a listing whether its program serves, until the signal is aborted. */
+/**
+ * Probes the URL every second until `end` is aborted. It marks the program as serving after each
+ * success, and as not serving after three failures in a row.
+ */
 export async function checkUntil(
   end: AbortSignal,
   { url, listing, tell, wait = pause }: Check,
@@ -52,13 +55,19 @@ export async function checkUntil(
   }
 }
 
-/** Leaves out the URL and the local port, which `fetch` names: a lasting failure has one text. */
+/**
+ * Returns the cause of a failed probe without the URL and local port that `fetch` adds, so that a
+ * lasting failure always has the same text.
+ */
 function causeOf(error: unknown): string {
   const cause = error instanceof Error ? error.cause ?? error : error;
   return reasonOf(cause).split("): ").at(-1)!;
 }
 
-/** Opens a new connection each time: a server that has stopped listening may still serve its old ones. */
+/**
+ * Checks the URL once, and throws if that fails. It opens a new connection each time, because a
+ * server that has stopped listening may still serve its old ones.
+ */
 async function probe(url: URL, signal: AbortSignal): Promise<void> {
   if (url.protocol === "tcp:") {
     const hostname = url.hostname.replace(/^\[(.*)\]$/, "$1");
@@ -68,7 +77,11 @@ async function probe(url: URL, signal: AbortSignal): Promise<void> {
   if (status < 200 || status > 299) throw new Error(`The status is ${status}`);
 }
 
-/** `fetch` follows HTTP_PROXY. With `directWay` it sends a whole URL, which Python takes for a path. */
+/**
+ * Returns the status of a GET request, using `node:http`. `fetch` would go through `HTTP_PROXY`,
+ * and with `directWay` it would put the whole URL in the request line, which Python's server takes
+ * for a path.
+ */
 function httpStatus(url: URL, signal: AbortSignal): Promise<number> {
   return new Promise((resolve, reject) => {
     get(url, { agent: false, signal }, (response) => {
@@ -78,7 +91,10 @@ function httpStatus(url: URL, signal: AbortSignal): Promise<number> {
   });
 }
 
-/** `node:https` never frees the socket of a refused connection. */
+/**
+ * Returns the status of a GET request, using `fetch`, because `node:https` never frees the socket
+ * of a refused connection.
+ */
 async function httpsStatus(url: URL, signal: AbortSignal): Promise<number> {
   using client = Deno.createHttpClient({});
   const response = await fetch(url, { client, redirect: "manual", signal });

@@ -1,18 +1,24 @@
-// Decides when the key of a program is in the store.
+// Decides when `raftkv register` writes and deletes its key.
 
 import type { Registration } from "@raftkv/client";
 import { pause, retryPauseMs } from "../../pause.ts";
 import { anyAborted } from "../../stop_signal.ts";
 
-/** Resolves once the key is in the store. The signal ends the wait, and later the registration. */
+/**
+ * Registers the key, and resolves once it is in the store. The signal aborts the wait, and later
+ * ends the registration.
+ */
 type Open = (signal: AbortSignal) => Promise<Pick<Registration, "close">>;
 
-/** An outage delays a signal by this time at most. */
+/**
+ * The longest wait for the deletion of the key before a signal is forwarded to the program, as
+ * during an outage.
+ */
 const UNLIST_MS_MAX = 1_000;
 /** A program that outlives SIGQUIT by this time is not stopping: a JVM only prints its threads. */
 const QUIT_MS = 10_000;
 
-/** A key that is in the store while its program serves, and has not been told to stop. */
+/** Keeps a key in the store while its program is serving and has not been told to stop. */
 export class Listing implements AsyncDisposable {
   readonly #open: Open;
   readonly #pause: typeof pause;
@@ -29,7 +35,10 @@ export class Listing implements AsyncDisposable {
   readonly first: Promise<void> = this.#first.promise;
   /** Aborted once the key will not be written again. */
   readonly closed: AbortSignal = this.#closing.signal;
-  /** Called with each refusal. The listing tries again, since a role may be corrected. */
+  /**
+   * Called each time that the cluster refuses the key. The write is retried, because the token's
+   * role may be corrected.
+   */
   onRefusal: (error: unknown) => void = () => {};
 
   constructor(open: Open, wait: typeof pause = pause) {
@@ -38,7 +47,10 @@ export class Listing implements AsyncDisposable {
     this.first.catch(() => {});
   }
 
-  /** Notes whether the program serves. At first it does not. */
+  /**
+   * Records whether the program is serving, and writes or deletes the key accordingly. It is false
+   * at first.
+   */
   setServing(isServing: boolean): void {
     this.#isServing = isServing;
     this.#update();
@@ -74,7 +86,8 @@ export class Listing implements AsyncDisposable {
       this.#current = null;
     } else if (this.#current === null) {
       const { signal } = this.#current = new AbortController();
-      // A registration would take the key of the one before it for somebody else's.
+      // Wait until the previous registration is closed, or the new one would take its key for
+      // somebody else's.
       this.#unlisted = this.#unlisted.then(() => this.#keep(signal));
     }
   }

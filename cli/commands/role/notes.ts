@@ -3,7 +3,7 @@
 import type { RoleJson } from "@raftkv/core/api";
 import { printable } from "../../terminal/printable.ts";
 
-/** Returns a note for each permission of a role that its replacement does not cover. */
+/** Returns a warning for each permission that the old role had and its replacement lacks. */
 export function lossNotes(old: RoleJson, role: RoleJson): string[] {
   const lostPrefixes = (mode: "read" | "write") =>
     old[mode].filter((prefix) => !role[mode].some((kept) => prefix.startsWith(kept)))
@@ -14,7 +14,10 @@ export function lossNotes(old: RoleJson, role: RoleJson): string[] {
     .map((flag) => `the role has lost ${flag}`);
 }
 
-/** Returns a note for each prefix that covers other keys than those of one folder. */
+/**
+ * Returns a warning for each prefix that does not end in a slash, and so may match other keys than
+ * intended.
+ */
 export function prefixNotes({ read, write }: RoleJson): string[] {
   // The name of a lock or an election has its slashes encoded.
   const isFolder = (prefix: string) => /^$|\/$|^raftkv\/.*%2F$/.test(prefix);

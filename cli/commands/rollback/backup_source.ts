@@ -1,5 +1,5 @@
-// Reads the past of a prefix from a backup. A backup has the history of its time, so it can show any
-// moment of the hour before it.
+// Reads the earlier state of a prefix from a backup. A backup includes the store's history, so it
+// can show any revision that was not yet compacted, normally those of the hour before it.
 
 import { type Client, type PastEntry, RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
@@ -27,28 +27,32 @@ import {
 
 /** The keys of a prefix at one revision of a backup. */
 export interface BackupSource {
-  /** The file. */
+  /** The path of the backup file. */
   readonly from: string;
   readonly revision: number;
-  /** The time of the state, if it is known. */
+  /** The time at which the store had this state, if it is known. */
   readonly timeMs: number | undefined;
   readonly entries: Iterable<PastEntry>;
-  /** The damaged files that were skipped, if any. */
+  /** The corrupt backup files that were skipped, if any. */
   readonly damaged: readonly string[] | undefined;
   /** The stores whose backups were passed over, if any. */
   readonly otherStores: readonly string[] | undefined;
 }
 
-/** A backup to try, and the other stores in its directory unless the operator has chosen one. */
+/**
+ * A backup file to try. `others` lists the other stores with backups in its directory, and is empty
+ * with `--store`.
+ */
 interface Candidate {
   readonly from: string;
   readonly others: readonly StoreBackups[];
 }
 
 /**
- * Returns the latest state up to a moment that a backup has, or one of the backups in a directory.
+ * Returns the keys of a prefix as they were at `moment`, or at the end of the backup if that is
+ * earlier. `path` is a backup file, or a directory of scheduled backups to choose from.
  *
- * @throws {CommandFailure} if all of them begin later
+ * @throws {CommandFailure} if the history of every backup begins later
  */
 export async function backupSource(
   { invocation, client }: {
@@ -96,9 +100,10 @@ export async function backupSource(
 }
 
 /**
- * Yields the files that may have the point: those of the running store, then those of the one before it.
+ * Yields the backup files that may contain `point`: first those of the running store, then those of
+ * the store before it.
  *
- * @throws {CommandFailure} if all are damaged, or the operator must choose a store
+ * @throws {CommandFailure} if all are corrupt, or the operator must choose a store
  */
 async function* candidatesFor(
   path: string,
@@ -135,8 +140,8 @@ async function* candidatesFor(
 }
 
 /**
- * Yields the first sound backup after the point, whose history may reach back to it, then the last one
- * before it.
+ * Yields the first intact backup after `point`, whose history may reach back to it, and then the
+ * last intact backup before `point`.
  */
 async function* around(
   point: Point,

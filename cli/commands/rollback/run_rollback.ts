@@ -29,11 +29,14 @@ import { lineToPaste } from "../../bulk/rollback_line.ts";
 interface Target {
   readonly revision: number;
   readonly timeMs?: number | undefined;
-  /** The damaged backups that were skipped, if any. */
+  /** The corrupt backups that were skipped, if any. */
   readonly damaged?: readonly string[] | undefined;
   /** The stores whose backups were passed over, if any. */
   readonly otherStores?: readonly string[] | undefined;
-  /** The backup that has it, and its keys; the store's history has it otherwise. */
+  /**
+   * The backup file with the target state, whose keys are in `entries`. Both are absent if the
+   * state comes from the store's history.
+   */
   readonly from?: string;
   readonly entries?: Iterable<PastEntry>;
 }
@@ -45,7 +48,7 @@ interface Planned {
   readonly plan: RollbackPlan;
 }
 
-/** Runs the command. */
+/** Runs `raftkv rollback`. */
 export async function rollback(
   invocation: Invocation<
     "all" | "dry-run" | "include-leased" | "yes",
@@ -115,7 +118,10 @@ export async function rollback(
   return EXIT.ok;
 }
 
-/** Fails for keys that another token could restore. */
+/**
+ * Throws if keys were skipped because the token may not use their leases. Another token could
+ * restore them.
+ */
 function failIfForbidden(skipped: readonly SkippedKey[]): void {
   const { length } = skipped.filter(({ reason }) => reason === "lease_forbidden");
   if (length === 0) return;
@@ -135,7 +141,7 @@ function checkUsage(
   { flags }: Invocation<"all" | "dry-run" | "yes", "from" | "store" | "to">,
   argument: string,
 ): void {
-  // An unset variable of the shell must not mean the whole store.
+  // An empty prefix, as from an unset shell variable, must not mean the whole store.
   if (flags.has("all") !== (argument === "")) {
     throw new UsageError("Name the keys to roll back: Either a PREFIX or --all");
   }
@@ -205,7 +211,7 @@ async function apply(
   });
 }
 
-/** The number of changes that a person sees before the question. */
+/** The number of changes that are listed before the confirmation prompt. */
 const SHOWN_KEYS = 20;
 
 function describePlan({ prefix, target, plan }: Planned, shown: number): string {

@@ -20,9 +20,10 @@ import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 
 /**
- * Returns a wrong configuration as an error of usage, anything else as a failure of the node.
+ * Converts the error that ended a node into the command's error: a `UsageError` for a wrong
+ * configuration, and otherwise a `CommandFailure` with the matching exit code.
  *
- * @param sources The settings, to name the one at fault; null to name none.
+ * @param sources The sources of the settings, used to name the setting at fault; null to name none.
  */
 export function exitFailureOf(
   error: unknown,
@@ -73,11 +74,14 @@ function blamedSource(error: unknown): string | null {
   if (error instanceof DirectoryInUseError || error instanceof DirectoryUnusableError) {
     return "--data";
   }
-  // These errors have the runtime's classes.
+  // Errors from listening have Deno's own classes, so they are recognized by their message.
   return reasonOf(error).startsWith("Cannot listen on ") ? "--listen" : null;
 }
 
-/** Replaces Deno's advice to allow everything, which cannot help a process that gives it up. */
+/**
+ * Replaces Deno's advice to pass `--allow-all`, which cannot help because a node revokes some
+ * permissions itself.
+ */
 function explainDevicePath(message: string): string {
   return message.replace(
     /, run again with the --allow-all flag/,

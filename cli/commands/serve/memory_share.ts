@@ -6,18 +6,20 @@ import { UsageError } from "../../failures.ts";
 
 const VARIABLE = "RAFTKV_MEMORY_SHARE";
 
-/** The memory that a process has found. */
+/** The memory limits that the process has detected. */
 export interface FoundMemory {
-  /** The limit of the process: that of its cgroup, or all of the machine. */
+  /** The memory limit of the process's cgroup, or else the machine's total memory. */
   readonly limitBytes: number;
   readonly machineBytes: number;
 }
 
 /**
- * Returns the memory of a node by `--memory-share`, which gives a size or a fraction of the machine. The
- * limit of a container belongs to one node, so a fraction does not divide it.
+ * Returns the memory for a node according to `--memory-share` or its variable, which gives a size
+ * or a fraction of the machine's memory. Without either, it returns the limit of the process. A
+ * fraction is capped at that limit but does not divide it, because a container's limit belongs to
+ * one node.
  *
- * @throws {UsageError} if the value is neither
+ * @throws {UsageError} if the value is neither a size nor a fraction
  */
 export function memoryShareOf(
   { flags, context }: Pick<Invocation<never, "memory-share">, "flags" | "context">,

@@ -1,4 +1,4 @@
-// Finds the stores and the sound backups in a directory of scheduled backups.
+// Finds the stores and the intact backups in a directory of scheduled backups.
 
 import {
   listScheduled,
@@ -14,7 +14,7 @@ import { counted } from "../../parse/units.ts";
 import { checkBackupFile, fileFailure } from "./backup_file.ts";
 
 /**
- * Returns the directory that a command names, or else that of the environment.
+ * Returns the backup directory from the command line, or else from `RAFTKV_BACKUP_DIR`.
  *
  * @throws {UsageError} if there is neither
  */
@@ -25,7 +25,7 @@ export function directoryOf({ context }: Invocation, given: string | undefined):
 }
 
 /**
- * Returns the stores of the scheduled backups in a directory.
+ * Returns the scheduled backups in a directory, grouped by the store that they belong to.
  *
  * @throws {CommandFailure} if it has none
  */
@@ -38,7 +38,7 @@ export async function storesIn(directory: string): Promise<readonly StoreBackups
 }
 
 /**
- * Returns the store of a name.
+ * Returns the backups of the store that `--store` names.
  *
  * @throws {CommandFailure} if there is none
  */
@@ -53,7 +53,10 @@ function noBackup(message: string): CommandFailure {
   return new CommandFailure(message, { code: "no_backup", exitCode: EXIT.notFound });
 }
 
-/** Returns a line for each store, by which the operator can choose. */
+/**
+ * Returns a line for each store with the number and times of its backups, so that the operator can
+ * choose one.
+ */
 export function describeStores(stores: readonly StoreBackups[]): string {
   return stores.map(({ name, backups, latest }) => {
     const times = backups.map(timeOf).sort();
@@ -67,7 +70,10 @@ export function timeOf({ takenAtMs }: ScheduledBackup): string {
   return new Date(takenAtMs).toISOString().replace(".000", "");
 }
 
-/** Returns the failure of a command that would have to guess the store. */
+/**
+ * Returns the error for a directory with backups of several stores, from which the operator must
+ * choose.
+ */
 export function severalStores(directory: string, stores: readonly StoreBackups[]): CommandFailure {
   const names = stores.map(({ name }) => name).sort().join(", ");
   const message =
@@ -76,7 +82,7 @@ export function severalStores(directory: string, stores: readonly StoreBackups[]
   return new CommandFailure(message, { code: "several_stores" });
 }
 
-/** Looks for sound backups, and reports each damaged one that it skips. */
+/** Looks for intact backups, and reports each corrupt one that it skips. */
 export class BackupChecker {
   readonly #output: Invocation["output"];
   readonly #damaged: string[] = [];
@@ -106,7 +112,7 @@ export class BackupChecker {
   }
 }
 
-/** Returns the failure of a command that has skipped every backup of a store. */
+/** Returns the error for a directory in which every backup of the store is corrupt. */
 export function allDamaged(directory: string): CommandFailure {
   const message =
     `Cannot use "${directory}": Each backup of the store is corrupt; try the backups on another host`;

@@ -24,7 +24,7 @@ export async function loadBackup(context: CliContext, path: string): Promise<Loa
   return await loadBackupFrom(pieces, nameOf(path));
 }
 
-/** Loads a backup from its bytes. `name` is that of the backup in errors. */
+/** Loads a backup from its bytes. `name` identifies the backup in errors. */
 export async function loadBackupFrom(
   pieces: AsyncIterable<Uint8Array>,
   name: string,
@@ -57,7 +57,7 @@ export async function loadStoreBackup(
 }
 
 /**
- * Checks that a file is a whole backup, without the memory that its state would take.
+ * Checks that a file is a complete and intact backup, without loading its state into memory.
  *
  * @throws {BackupDamagedError} if it is not
  */
@@ -80,7 +80,10 @@ async function openStream(path: string): Promise<ReadableStream<Uint8Array>> {
   throw fileFailure(`It is a directory; ${way}`, `Cannot open "${path}"`);
 }
 
-/** Returns the failure of an action on a file. */
+/**
+ * Returns the error for a failed file operation. `action` begins the message, as in
+ * `Cannot open "x"`.
+ */
 export function fileFailure(error: unknown, action: string): CommandFailure {
   const reason = error instanceof Deno.errors.NotFound
     ? "There is no such file or directory"
@@ -88,7 +91,7 @@ export function fileFailure(error: unknown, action: string): CommandFailure {
   return new CommandFailure(`${action}: ${reason}`, { code: "file_not_usable" });
 }
 
-/** The words for a backup that was saved with `--stale`. */
+/** The warning that is printed for a backup that was saved with `--stale`. */
 export const STALE_MARK =
   "possibly stale: saved without a majority, it may lack acknowledged writes";
 

@@ -1,4 +1,5 @@
-// Checks a backup as far as this release can. One of a newer release is whole if its checksum is right.
+// Verifies a backup as far as this release can. A backup from a newer release counts as intact if
+// its checksum matches.
 
 import { createHash } from "node:crypto";
 import { concatBytes } from "@raftkv/core/bytes";
@@ -17,7 +18,7 @@ export type Pieces = AsyncIterable<Uint8Array>;
 
 type Checksums = Pick<BackupSummary, "digest" | "sha256">;
 
-/** A whole backup of which this release cannot decode the state, or not even the header. */
+/** An intact backup from a newer release. This release cannot decode its state, or even its header. */
 export type NewerBackup =
   | { readonly kind: "newer_state"; readonly version: number; readonly summary: BackupSummary }
   | { readonly kind: "newer_header"; readonly version: number; readonly summary: Checksums };
@@ -36,7 +37,7 @@ interface CheckOptions {
 const DIGEST_BYTES = 32;
 
 /**
- * Reads a backup to its end, in one pass.
+ * Verifies a backup in one pass, and passes its state to the sink.
  *
  * @throws {BackupDamagedError} if it is incomplete, changed, or not a backup
  * @throws {DecodeError} if its state has a known version and does not load
@@ -96,7 +97,10 @@ async function checkState(pieces: Pieces, { name, sink }: CheckOptions): Promise
     : { kind: "newer_state", version, summary };
 }
 
-/** Checks what every format has: the file ends in the SHA-256 of the bytes before it. */
+/**
+ * Checks the one thing that all backup formats share: the file ends with the SHA-256 of the bytes
+ * before it.
+ */
 async function checkDigest(pieces: Pieces, name: string): Promise<Checksums> {
   const hash = createHash("sha256");
   let tail: Uint8Array = new Uint8Array();

@@ -1,4 +1,5 @@
-// Gives a cluster that starts with the state of another one its own id, log indexes and revisions.
+// Gives a restored or recovered cluster its own id, and log indexes and revisions far above those
+// of the old cluster.
 
 import { createHash } from "node:crypto";
 import {
@@ -18,18 +19,19 @@ import type { LoadedBackup } from "./backup_file.ts";
 /**
  * The distance between the last index of the state and the first index of the new log. The old
  * cluster may have continued after the state was saved. Session ids are log indexes: without the
- * distance, the new cluster would give the same ids to other clients, and answer the late retry of
- * an old client with the result of a new one.
+ * distance, the new cluster would give the same ids to other clients, and respond to the late retry
+ * of an old client with the result of a new one.
  */
 const INDEX_LEAP = RESTORED_INDEX_MIN;
 
 /**
- * The same distance for revisions. Without it, a watch that had reached a later revision of the old
- * cluster would skip new writes, and a condition on a revision could hold for a different write.
+ * The amount by which a recovery, and by default a restore, raises the revision. Without it, a
+ * watch that had reached a later revision of the old cluster would skip new writes, and a condition
+ * on a revision could hold for a different write.
  */
 export const REVISION_LEAP = 1_000_000_000;
 
-/** The member whose directory a restore makes. */
+/** The options for restoring a backup as the data directory of one member. */
 export interface RestoreOptions {
   readonly directory: string;
   readonly id: NodeId;
@@ -39,7 +41,7 @@ export interface RestoreOptions {
   readonly token?: string;
   /** The value of `--bump-revision`; {@linkcode REVISION_LEAP} if not given. */
   readonly leap?: number;
-  /** The file system; that of the machine if not given. */
+  /** The file system to write to; the real one if not given. */
   readonly vfs?: Vfs;
 }
 
@@ -68,7 +70,7 @@ export function newPoint({ last }: SnapshotPoint, members: readonly Member[]): S
 
 /**
  * Returns the new cluster's id. It is the same on all members that restore the same file with the
- * same member list and token, and different for all other clusters.
+ * same member list and `--cluster-name`, and different for all other clusters.
  *
  * @param parts The digest of the backup, the members, `--cluster-name` and `--bump-revision`.
  * @returns 32 lower-case hex digits

@@ -39,7 +39,7 @@ export async function remove(
 }
 
 /**
- * Checks that another store has a later backup.
+ * Checks that another store has a later backup, which shows that this store is no longer in use.
  *
  * @throws {CommandFailure} if none has
  */

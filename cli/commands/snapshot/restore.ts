@@ -1,5 +1,5 @@
-// `raftkv snapshot inspect` and `raftkv snapshot restore`: a backup looked at, and made into the
-// data directory of a member of a new cluster.
+// `raftkv snapshot inspect`, which summarizes a backup, and `raftkv snapshot restore`, which turns
+// it into the data directory of a member of a new cluster.
 
 import { parseClusterList, parseNodeId, variableOf } from "@raftkv/server";
 import type { Invocation } from "../../command.ts";
@@ -18,7 +18,7 @@ import { counted, countIn } from "../../parse/units.ts";
 
 type RestoreOption = "data" | "id" | "cluster" | "cluster-name" | "token" | "bump-revision";
 
-/** Leaves most of the safe integers for writes and later restores. */
+/** The largest `--bump-revision`. It leaves most of the safe integers for writes and later restores. */
 const LEAP_MAX = 1e14;
 
 /** Reads a backup as a node would, and says what is in it. */
@@ -38,7 +38,7 @@ export async function inspect({ output, context }: Invocation, path: string): Pr
   return EXIT.ok;
 }
 
-/** Makes the data directory of one member. */
+/** Runs `raftkv snapshot restore`, which creates the data directory of one member from a backup. */
 export async function restore(
   invocation: Invocation<never, RestoreOption>,
   path: string,
@@ -75,7 +75,7 @@ export async function restore(
   return EXIT.ok;
 }
 
-/** Says what a backup holds. */
+/** Summarizes a backup's state: the number of keys, or the version of a program's own state machine. */
 function contentOf(
   machine: LoadedBackup["machine"],
 ): { readonly json: object; readonly text: string } {
@@ -89,7 +89,7 @@ function contentOf(
   };
 }
 
-/** Returns what a cluster loses by going back to a backup. */
+/** Returns warnings about what a cluster loses by going back to this backup. */
 function warningsOf({ summary: { header }, machine }: LoadedBackup): readonly string[] {
   const takenAt = new Date(header.takenAtMs).toISOString();
   return [

@@ -75,7 +75,7 @@ const SILENCE_MS_MAX = 30_000;
 
 const BYTES_PER_MB = 1_000_000;
 
-/** The place of a backup. */
+/** The destination of `snapshot save`: a file, or a stream such as standard output. */
 interface Target {
   readonly kind: "new_file" | "old_file" | "stream";
   readonly name: string;
@@ -83,7 +83,10 @@ interface Target {
   readonly write: (pieces: Pieces) => Promise<CheckedBackup>;
 }
 
-/** Chooses how to write. Only a regular file is replaced: a link, a pipe and a device stay. */
+/**
+ * Chooses how to write the backup to `path`. A regular file is replaced, a symbolic link is
+ * followed, and a pipe or a device is written to in place.
+ */
 async function targetOf(stdout: Sink, path: string): Promise<Target> {
   if (path === "-") {
     if (stdout.isTerminal) {
@@ -167,7 +170,7 @@ function explained(error: unknown, { name }: Target): unknown {
     const message = `Cannot save a backup that would not load: ${error.reason}`;
     return new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });
   }
-  // If the reader has exited, there is no backup.
+  // A closed pipe is a failure here, because the backup was not delivered.
   const isOfFile = error instanceof OutputClosed || /\(os error \d+\)/.test(reasonOf(error));
   return isOfFile && !(error instanceof CommandFailure)
     ? fileFailure(error, `Cannot write the backup to ${name}`)

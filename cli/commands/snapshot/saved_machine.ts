@@ -1,5 +1,5 @@
-// The state of a program's own machine in a backup. Only the program can decode it, so the command line
-// reads its head and passes the rest on.
+// The state of a program's own machine in a backup. Only the program can decode it, so the command
+// line reads its header and copies the rest unchanged.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import {
@@ -13,7 +13,10 @@ import {
 } from "@raftkv/core/internal";
 import type { StateRestorer } from "@raftkv/core/replica";
 
-/** The state of a program's machine, with the methods of the store's that a restore needs. */
+/**
+ * The undecoded state of a program's own state machine, from a backup. It has those methods of
+ * `KvStateMachine` that a restore needs.
+ */
 export class SavedMachine {
   #snapshot: MachineSnapshot;
 
@@ -42,7 +45,11 @@ export class SavedMachine {
     return this.#snapshot.head.storeId;
   }
 
-  /** Begins another store with this state. No release that lacks the format of the backup can join it. */
+  /**
+   * Raises the revision and clears the store id, so that this state starts a new store. It also
+   * raises the cluster version if necessary, so that no release that cannot read the backup's
+   * format can join.
+   */
   bumpRevision(by: number): void {
     const clusterVersion = Math.max(this.version, VERSIONS.machineVersions.state);
     const { head } = this.#snapshot;
@@ -62,7 +69,10 @@ export class SavedMachine {
   }
 }
 
-/** Returns a sink that passes a state to `store`, unless its first bytes say that it is of a program. */
+/**
+ * Returns a restorer that passes a snapshot on to `store`. If the first bytes show a program's own
+ * state machine instead, it reads that and calls `onMachine`.
+ */
 export function storeOrMachine(
   store: StateRestorer,
   onMachine: (machine: SavedMachine) => void = () => {},

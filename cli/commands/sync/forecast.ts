@@ -8,7 +8,10 @@ import { printableKey } from "../../terminal/printable.ts";
 import { partsOf, type SyncPlan } from "./plan.ts";
 import { emptyFolderWarning } from "./warnings.ts";
 
-/** The prospects of a plan. */
+/**
+ * What a sync predicts before it writes: whether it would fail, what to warn about, and the order
+ * of its writes.
+ */
 export interface Forecast {
   /** The reason why the sync must not begin; null if it may. */
   readonly refusal: { readonly reason: string; readonly code: string } | null;
@@ -21,7 +24,10 @@ export interface Forecast {
 const DELETES_FIRST = "the quota has no room for the new keys beside the old ones, so the " +
   "deletions come first: for a short time, clients see neither the old nor the new keys";
 
-/** Measures a plan that has changes. */
+/**
+ * Checks a plan that has changes against the permissions, the quota and the history, and orders its
+ * writes.
+ */
 export async function forecastOf(
   plan: SyncPlan,
   { client, check }: { readonly client: Client; readonly check: UndoCheck },

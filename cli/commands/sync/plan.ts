@@ -1,4 +1,4 @@
-// The plan of a sync: that of a rollback to the entries of the source.
+// Plans a sync, as a rollback whose target state is the entries of the source.
 
 import type { Client, RollbackChange, SkipReason } from "@raftkv/client";
 import { Batch, type BatchLimits, type Write } from "@raftkv/client/bulk/internal";
@@ -8,7 +8,7 @@ import { OPERATION_BYTES, sizeOfText } from "../../sources/stored_form.ts";
 import { withProgress } from "../../terminal/progress.ts";
 import type { Source } from "./source.ts";
 
-/** The state that a sync brings about. */
+/** The source that a sync makes the prefix match, and whether it may delete keys to do so. */
 export interface SyncGoal {
   readonly source: Source;
   readonly mayDelete: boolean;
@@ -27,9 +27,12 @@ export interface SyncPlan extends SyncGoal {
   /** The writes, in order of their keys. */
   readonly changes: readonly RollbackChange[];
   readonly skipped: readonly Skipped[];
-  /** The keys that stay only because nothing may be deleted. */
+  /** The keys that the source lacks, and that stay only because `--delete` is not given. */
   readonly extra: readonly string[];
-  /** If nothing may be deleted, the keys that the source lacks and that would be skipped otherwise. */
+  /**
+   * Without `--delete`, the keys that the source lacks but that even `--delete` would skip, such as
+   * locks.
+   */
   readonly foreign: readonly string[];
   /** Whether the writes fit into one transaction. */
   readonly isAtomic: boolean;

@@ -21,7 +21,7 @@ type SyncInvocation = Invocation<
   "exclude" | "format" | "max-delete"
 >;
 
-/** Runs the command. */
+/** Runs `raftkv sync`. */
 export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const { flags, output, context: { stderr } } = invocation;
   const deletionsMax = countIn(flags, "max-delete") ?? Infinity;
@@ -41,7 +41,8 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   ].filter((warning) => typeof warning === "string");
   for (const warning of warnings) await output.note(warning);
   const { deletions } = partsOf(plan);
-  // A dry run fails too, so that the review of a change meets the limit before its merge.
+  // A dry run fails too, so that a change which exceeds `--max-delete` is caught in review, before
+  // it is merged.
   checkDeletions(deletions.map(({ key }) => key), { deletionsMax, unit: "key" });
   if (isDry || forecast === null) {
     if (output.isJson) await output.result({ json: { ...shown, warnings, written: 0 }, text: "" });
@@ -56,7 +57,7 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
     });
   }
 
-  // A person may have taken long to answer.
+  // Read the state of the history again, because the person may have taken long to confirm.
   const check = await UndoCheck.begin(invocation, client);
   const writer = new SyncWriter(invocation, { client, plan });
   const synced = await writer.write(phases);

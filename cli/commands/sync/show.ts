@@ -20,7 +20,10 @@ interface Shown extends Pick<RollbackChange, "key" | "kind"> {
   readonly after: RawValue | undefined;
 }
 
-/** Prints the plan for a person, and returns it for a program. */
+/**
+ * Prints the plan as text. With `--json` it prints nothing, and returns the plan's fields for the
+ * result.
+ */
 export async function showPlan(
   { output, context, flags }: Invocation<"show-values">,
   { client, plan }: { readonly client: Client; readonly plan: SyncPlan },
@@ -59,7 +62,10 @@ function linesOf({ key, kind, before, after }: Shown, sink: Sink): readonly stri
   return differenceLines([before && { key, raw: before }, after && { key, raw: after }], sink);
 }
 
-/** Returns a value in the form of an entry that was read, which is printed with all its digits. */
+/**
+ * Wraps a value like an entry from the client, so that `responseJson` prints it with all its
+ * digits.
+ */
 function jsonOf(raw: RawValue): object {
   return Object.defineProperty({ value: null, encoding: raw.encoding }, "raw", { value: raw });
 }
@@ -90,7 +96,7 @@ export function extraWarnings(
   });
 }
 
-/** Returns the fields of JSON about the keys that a plan leaves alone. */
+/** Returns the fields of the JSON result that list the keys which a sync leaves unchanged. */
 export function leftAloneOf({ skipped, extra, foreign }: SyncPlan): object {
   return { skipped, extra: extra.length, extraKeys: [...extra, ...foreign] };
 }

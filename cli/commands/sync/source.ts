@@ -14,20 +14,20 @@ import { namesOf } from "../../terminal/names.ts";
 import { openSource } from "../import/failure.ts";
 import { guessWarning, sourceWarnings, yamlWarnings } from "./warnings.ts";
 
-/** A file or a folder that was read. */
+/** The keys and values that `raftkv sync` has read from a file or folder. */
 export interface Source {
   readonly prefix: string;
   /** The entries as a node would store them, in the order of their keys. */
   readonly entries: readonly PastEntry[];
-  /** The prefixes of its empty folders. */
+  /** The key prefixes that correspond to empty folders in the source. */
   readonly emptyFolders: readonly string[];
-  /** Tell the user how it was read. */
+  /** Warnings for the user about how the source was read. */
   readonly warnings: readonly string[];
   /** Whether a key belongs to a hidden file that exists, or to a pattern of `--exclude`. */
   leavesOut(key: string): boolean;
 }
 
-/** The memory of a plan for each key, with its garbage. */
+/** The estimated memory that planning takes for each key, including garbage. */
 const PLAN_BYTES_PER_KEY = 800;
 
 type Contents = Folder & { readonly warnings: readonly string[] };

@@ -1,4 +1,4 @@
-// Finds the writes of others that the undo of a large sync would take back with its own.
+// Finds writes by other clients that the undo of a non-atomic sync would also revert.
 
 import type { Client } from "@raftkv/client";
 import { nullIfFailed } from "../../bulk/undo_check.ts";
@@ -6,7 +6,10 @@ import type { SyncPlan } from "./plan.ts";
 import { namesOf } from "../../terminal/names.ts";
 import type { Synced } from "./write.ts";
 
-/** Returns the warning about such writes; null if there are none, or the undo cannot be planned. */
+/**
+ * Returns a warning if undoing the sync would also revert writes by other clients; null if it would
+ * not, or if the undo cannot be planned.
+ */
 export async function undoWarning(
   client: Client,
   { plan, synced: { to, until, last, hasOtherWriter } }: { plan: SyncPlan; synced: Synced },

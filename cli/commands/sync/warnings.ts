@@ -1,4 +1,4 @@
-// The signs that a source or a prefix is not what the user takes it for. None of them stops a sync.
+// Warnings that a source or prefix may not be what the user intends. None of them stops a sync.
 
 import type { PastEntry, RawValue, RollbackChange } from "@raftkv/client";
 import { isHiddenFromPrograms } from "@raftkv/core/deno-kv";
@@ -50,7 +50,10 @@ export function sourceWarnings(
   ].filter((warning) => warning !== false);
 }
 
-/** Returns a warning for each of the first YAML files that are invalid. A template may be one. */
+/**
+ * Returns a warning for each invalid YAML file, up to a limit. It is not an error, because the file
+ * may be a template.
+ */
 export async function yamlWarnings(files: ReadonlyMap<string, RawValue>): Promise<string[]> {
   const texts = [...files].filter(([name, { encoding }]) => isYamlName(name) && !encoding);
   if (texts.length === 0) return [];

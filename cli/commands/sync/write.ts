@@ -26,21 +26,24 @@ import { printableKey } from "../../terminal/printable.ts";
 import type { Forecast } from "./forecast.ts";
 import { planSync, type SyncPlan, TRANSACTION } from "./plan.ts";
 
-/** A sync that has succeeded. */
+/** The result of a successful sync. */
 export interface Synced {
-  /** The number of keys that it wrote or deleted. */
+  /** The number of keys that the sync wrote or deleted. */
   readonly written: number;
-  /** The last revision before its writes. */
+  /** The last revision before the writes of the sync. */
   readonly to: number;
-  /** The revision of its last write. */
+  /** The revision of the last write of the sync. */
   readonly until: number;
-  /** Whether somebody else wrote some of its changes meanwhile, so that an undo would take back theirs. */
+  /**
+   * Whether another client made some of the planned changes meanwhile, so that an undo would also
+   * revert that client's writes.
+   */
   readonly hasOtherWriter: boolean;
-  /** The plan that names the keys that it left alone in the end. */
+  /** The most recent plan, which lists the keys that the sync left unchanged in the end. */
   readonly last: SyncPlan;
 }
 
-/** The writes of one sync. */
+/** Applies the plan of a sync, and verifies that the prefix then matches the source. */
 export class SyncWriter {
   readonly #invocation: Invocation;
   readonly #client: Client;
@@ -79,7 +82,10 @@ export class SyncWriter {
     return this.#synced(revision, wasAlone ? plan : await this.#planAgain([]));
   }
 
-  /** Counts the keys that differ since a plan, without a list of the prefix; null if no node can. */
+  /**
+   * Asks a node how many keys have changed since the plan's revision, without listing the prefix.
+   * Returns null if the request fails.
+   */
   #diffSince({ source: { prefix }, revision: from }: SyncPlan, revision?: number) {
     return this.#client.diff({ prefix, from, revision, limit: 1 }).catch(nullIfFailed);
   }
@@ -101,14 +107,17 @@ export class SyncWriter {
     return { written, to, until: hasOtherWriter ? last.revision : end, hasOtherWriter, last };
   }
 
-  /** Returns the revision of the last write, or the conflict that has ended the rounds. */
+  /**
+   * Writes the changes round by round. Returns the revision of the last write, or the conflict that
+   * stopped it.
+   */
   async #writeRounds(
     rounds: readonly (readonly RollbackChange[])[],
     { signal, onProgress }: Required<BulkOptions>,
   ): Promise<number | CommandFailure> {
     let { revision } = this.#plan;
     let done = 0;
-    /** The keys that still differ; null until somebody else has written one. */
+    /** The keys that still need a write; null until a concurrent write has caused a new plan. */
     let open: ReadonlySet<string> | null = null;
     try {
       for (const [at, round] of rounds.entries()) {
@@ -127,7 +136,8 @@ export class SyncWriter {
       return revision;
     } catch (error) {
       if (error instanceof CommandFailure) return error;
-      // A rollback would also take back the other's writes.
+      // Once another client has written a planned key, advise no rollback, which would revert that
+      // write too.
       const message = `${clauseOf(error)}; run it again`;
       throw this.#written < done ? new CommandFailure(message, { code: "incomplete" }) : error;
     }
@@ -138,7 +148,11 @@ export class SyncWriter {
     return { written, to: revision - 1, until: revision, hasOtherWriter: written === 0, last };
   }
 
-  /** Returns the revision of the write; null if the prefix has changed, or is too large to compare. */
+  /**
+   * Commits all changes in one transaction, on condition that nothing below the prefix has changed
+   * since the plan. Returns the revision; null if the prefix has changed, or is too large to
+   * compare.
+   */
   async #commitIfPrefixIsUnchanged(): Promise<number | null> {
     const { source: { prefix }, revision, changes } = this.#plan;
     try {
@@ -155,7 +169,10 @@ export class SyncWriter {
     }
   }
 
-  /** Returns a comparison for each changed key, and for as many unchanged files as the transaction takes. */
+  /**
+   * Returns a transaction condition for each key to change, and for as many unchanged keys of the
+   * source as fit.
+   */
   async #comparesOfKeys({ source, changes, skipped, revision }: SyncPlan): Promise<Compare[]> {
     const transaction = new Batch(TRANSACTION);
     for (const change of changes) transaction.maybeAdd(change);
@@ -172,7 +189,7 @@ export class SyncWriter {
     ];
   }
 
-  /** Returns the revision of the write; null if a comparison has failed. */
+  /** Commits the changes in one transaction. Returns the revision; null if a comparison has failed. */
   async #commit(
     changes: readonly RollbackChange[],
     compares: readonly Compare[],
@@ -183,7 +200,8 @@ export class SyncWriter {
       .commit();
     if (!succeeded) return null;
     this.#written = changes.length;
-    // Only now: after a failed comparison, the command may still report that it had no effect.
+    // Track the write only now: after a failed comparison, the command may still report that it had
+    // no effect.
     return await this.#invocation.output.track(Promise.resolve(revision));
   }
 
@@ -212,7 +230,10 @@ export class SyncWriter {
     return { ...plan, changes, skipped: [...this.#plan.skipped, ...late] };
   }
 
-  /** Advises no rollback, which would also take back the other's writes. */
+  /**
+   * Returns the error for a key that another client has changed since the plan. It advises no
+   * rollback, which would also revert that client's writes.
+   */
   #conflict(key: string | null): CommandFailure {
     const cause = `${key === null ? "A key" : printableKey(key)} has changed since the plan`;
     const advice = "run the command again";
@@ -228,7 +249,10 @@ export class SyncWriter {
   }
 }
 
-/** The transactions between two looks for a conflict. One that meets conflicts is halved down to its keys. */
+/**
+ * The number of transactions between two checks for conflicts. It is small because a transaction
+ * with conflicts is halved repeatedly, down to single keys.
+ */
 const ROUND_TRANSACTIONS = 8;
 
 function roundsOf(phase: readonly RollbackChange[]): RollbackChange[][] {
@@ -236,5 +260,5 @@ function roundsOf(phase: readonly RollbackChange[]): RollbackChange[][] {
   return Array.from(batchesOf(batchesOf(phase, ROLLBACK_BATCH), limits), (round) => round.flat());
 }
 
-/** The refusals that the comparison of a whole prefix can cause. */
+/** The error codes that mean that a transaction cannot compare the whole prefix. */
 const BEYOND_COMPARISON: readonly string[] = ["range_too_large", "body_too_large", "compacted"];

@@ -28,7 +28,7 @@ export function describeItem(item: DumpItem, sink: Sink): string {
   return `  ${String(item.offsetBytes).padStart(10)}  ${describeRecord(item.record, sink)}${torn}`;
 }
 
-/** Returns the line of a snapshot. */
+/** Describes a snapshot file in one line. */
 export function describeSnapshot(report: SnapshotReport): string {
   const { name, sizeBytes, condition, meta, isDecoded } = report;
   const reason = condition === "sound" && isDecoded === false
@@ -43,7 +43,7 @@ export function describeSnapshot(report: SnapshotReport): string {
   }`;
 }
 
-/** Returns the line of a segment. */
+/** Describes a log segment in one line. */
 export function describeSegment({ name, sizeBytes, condition, content, damage }: SegmentReport) {
   const inside = content === null
     ? ""
@@ -56,14 +56,14 @@ export function describeSegment({ name, sizeBytes, condition, content, damage }:
   return `${name}  ${condition}  ${sizeBytes} bytes${inside}${wrong}`;
 }
 
-/** Returns as JSON what a node would do with the directory. */
+/** Returns, as JSON, the prediction of what a node would do if it started on the directory. */
 export function jsonOfOutlook(outlook: OpenForecast): unknown {
   if (outlook.kind !== "refused") return outlook;
   const { name, message } = outlook.error;
   return { kind: outlook.kind, error: name, message };
 }
 
-/** Returns as lines what a node would do with the directory. */
+/** Returns, as lines of text, the prediction of what a node would do if it started on the directory. */
 export function describeOutlook(outlook: OpenForecast): readonly string[] {
   switch (outlook.kind) {
     case "empty":
@@ -95,7 +95,7 @@ function describeLost(lost: readonly LogPosition[]): readonly string[] {
   return [`${which} corrupt: the node cannot lead until other members have sent them`];
 }
 
-/** Describes the owner of a directory. */
+/** Returns the path of a data directory, with the node and cluster that it belongs to. */
 export function describeOwner({ path, identity }: DirectoryReport): string {
   return identity === null
     ? path

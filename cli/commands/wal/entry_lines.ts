@@ -28,7 +28,10 @@ export function describeEntry(entry: Entry, { isTerminal = false } = {}): string
 
 const VALUE_CHARACTERS_MAX = 60;
 
-/** Nested content in one line: the names of fields in front of all but the first. */
+/**
+ * Formats decoded content in one line. An object is shown as its `kind`, followed by `name=value`
+ * for each other field.
+ */
 function describeContent(content: Plain, isTerminal: boolean): string {
   if (typeof content === "string") return quote(content);
   if (content === null || typeof content !== "object") return String(content);
@@ -58,7 +61,7 @@ function quote(text: string): string {
   return text.length <= VALUE_CHARACTERS_MAX ? start : `${start}… (${text.length} characters)`;
 }
 
-/** JSON, as it is made here. */
+/** A JSON value. */
 export type Plain = null | boolean | number | string | Plain[] | { [name: string]: Plain };
 
 /**
@@ -76,7 +79,10 @@ function toJson(value: unknown): Plain {
   return Object.fromEntries(fields.map(([name, field]) => [name, toJson(field)]));
 }
 
-/** Names and words of the program are ASCII, so reading them as bytes changes nothing. */
+/**
+ * Decodes a byte string (one character per byte) as UTF-8. It is safe to apply to every string,
+ * because those that are not byte strings, such as the names of kinds, are ASCII.
+ */
 function textOfByteString(text: string): Plain {
   for (let at = 0; at < text.length; at++) {
     if (text.charCodeAt(at) > 0xff) return text;

@@ -31,7 +31,7 @@ export async function dump({ output, context }: Invocation, path: string): Promi
   let isDamaged = false;
   for await (const item of dumpDirectory(path, { verifier })) {
     if (item.kind !== "record") isDamaged ||= item.report.condition === "damaged";
-    // Without a reader, only the exit code is left to find.
+    // If nobody reads the output any more, keep scanning only to determine the exit code.
     if (output.streams.hasLostReader) continue;
     await output.write(
       output.isJson ? JSON.stringify(jsonOfItem(item)) : describeItem(item, context.stdout),
@@ -59,7 +59,10 @@ export async function verify({ output, context }: Invocation, path: string): Pro
   return report.isDamaged ? EXIT.damaged : EXIT.ok;
 }
 
-/** Adds that no node starts on a fenced directory, however sound its files are. */
+/**
+ * If the directory is fenced, changes the report to say that a node would refuse to start, even if
+ * the files are intact.
+ */
 async function withFence(report: DirectoryReport): Promise<DirectoryReport> {
   const reason = report.identity && await readFence(report.path, report.identity.clusterId);
   return reason === null
@@ -67,7 +70,10 @@ async function withFence(report: DirectoryReport): Promise<DirectoryReport> {
     : { ...report, outlook: { kind: "refused", error: new Error(reason) } };
 }
 
-/** Refuses the directory above those of the nodes, which would pass as empty and sound. */
+/**
+ * Refuses the parent directory of several nodes' data directories, which would otherwise be
+ * reported as empty and intact.
+ */
 function checkIsOfOneNode(path: string): void {
   const below = hasLog(path) ? [] : nodesBelow(path);
   if (below.length === 0) return;
