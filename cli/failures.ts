@@ -57,12 +57,12 @@ export function reasonOf(error: unknown): string {
 }
 
 /** Returns the message of an error without its full stop, for a sentence that goes on. */
-export function clauseOf(error: unknown): string {
+export function reasonWithoutFullStop(error: unknown): string {
   return reasonOf(error).replace(/\.$/, "");
 }
 
 /** Whether an error means that the outcome of a write is unknown, so that it may have been applied. */
-export function isInDoubt(error: unknown): boolean {
+export function hasUnknownOutcome(error: unknown): boolean {
   return error instanceof KvError
     ? error.outcome === "unknown"
     : error instanceof CommandFailure && error.exitCode === EXIT.unknown;

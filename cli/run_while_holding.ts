@@ -10,7 +10,7 @@ import { EXIT } from "./exit_code.ts";
 import { CommandFailure } from "./failures.ts";
 import { anyAborted, stopSignal } from "./stop_signal.ts";
 import { printable } from "./terminal/printable.ts";
-import { variableToken } from "./connect/credentials.ts";
+import { tokenFromEnvironment } from "./connect/credentials.ts";
 
 const TTL_SECONDS_DEFAULT = 15;
 
@@ -110,7 +110,7 @@ async function holdUntilStopped(
 }
 
 function runHeld(invocation: Invocation, { claim, stop, holding }: Held): Promise<number> {
-  const token = variableToken(invocation);
+  const token = tokenFromEnvironment(invocation);
   const access = token === "" ? {} : { RAFTKV_ACCESS_TOKEN: token };
   return invocation.context.runProgram(holding.program, {
     env: {

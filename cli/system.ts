@@ -36,7 +36,7 @@ export function systemContext(script: string): SystemContext {
       const file = await Deno.open(path);
       return { stream: file.readable, sizeBytes: (await file.stat()).size };
     },
-    onStop: stopperOf({ keepsRunning: ignoresHangup ?? hasNoTerminalStream() }),
+    onStop: createOnStop({ keepsRunning: ignoresHangup ?? hasNoTerminalStream() }),
     onQuit: (stop) => supervisor.onQuit(stop),
     runProgram: (program, options) => supervisor.run(program, options),
     superviseProgram: (program, options) =>
@@ -136,7 +136,7 @@ const STOP_SIGNALS: readonly (readonly [Deno.Signal, StopReason])[] = Deno.build
  *
  * @param options `keepsRunning`: whether the process ignores SIGHUP, and so outlives its terminal.
  */
-function stopperOf({ keepsRunning }: { readonly keepsRunning: boolean }): CliContext["onStop"] {
+function createOnStop({ keepsRunning }: { readonly keepsRunning: boolean }): CliContext["onStop"] {
   return (stop, { isServer = false } = {}) => {
     const outlivesHangup = keepsRunning || isServer && isDaemon();
     const listeners = STOP_SIGNALS.map(([signal, reason]) => {

@@ -12,26 +12,26 @@ import { nullIfRefused } from "./undo_check.ts";
  * The estimated effect of a bulk change on the store's memory, and how well a rollback could undo
  * it.
  */
-export interface Measured {
+export interface ChangeEstimate {
   /** The memory and revisions that the change adds; null if the token may not read the keys. */
   readonly footprint: Footprint | null;
   /**
    * The number of replaced values that a rollback may be unable to restore, because they have a
    * lease or a TTL, or exceed the limits of a transaction.
    */
-  readonly fragile: number;
+  readonly unrestorable: number;
   /** Whether a rollback of the change would take one transaction. */
   readonly isUndoAtomic: boolean;
 }
 
-const UNKNOWN: Measured = { footprint: null, fragile: 0, isUndoAtomic: false };
+const UNKNOWN: ChangeEstimate = { footprint: null, unrestorable: 0, isUndoAtomic: false };
 /** The number of keys in one page of a list, and in one transaction of a large deletion. */
 const PAGE_KEYS = 1_000;
 
 /** Adds up the writes of a change. */
-class Measurement implements Measured {
+class Measurement implements ChangeEstimate {
   readonly footprint = new Footprint();
-  fragile = 0;
+  unrestorable = 0;
   isUndoAtomic = true;
   readonly #undo = new Batch(ROLLBACK_BATCH);
 
@@ -44,7 +44,7 @@ class Measurement implements Measured {
     { old, sizeBytes }: { old: StoredEntry | null; sizeBytes: number | null },
   ): void {
     this.footprint.add(sizeOfText(key), { before: old && sizeOfValue(old.raw), after: sizeBytes });
-    if (old !== null && isFragile(old)) this.fragile++;
+    if (old !== null && mayBeUnrestorable(old)) this.unrestorable++;
     this.isUndoAtomic &&= this.#undo.maybeAdd({ key, past: old });
   }
 }
@@ -53,7 +53,7 @@ class Measurement implements Measured {
 export async function measureDeletion(
   client: Client,
   prefixes: readonly string[],
-): Promise<Measured & { readonly keys: number }> {
+): Promise<ChangeEstimate & { readonly keys: number }> {
   const measured = new Measurement();
   let keys = 0;
   try {
@@ -76,7 +76,7 @@ export async function measureDeletion(
 export function measureRollback(
   client: Client,
   changes: readonly RollbackChange[],
-): Promise<Measured> {
+): Promise<ChangeEstimate> {
   const sizes = new Map(changes.map(({ key, past }) => [key, past && sizeOfValue(past.raw)]));
   return measureWrites(client, { sizes, revisions: transactionsOf(changes) });
 }
@@ -95,7 +95,7 @@ export function transactionsOf(changes: readonly RollbackChange[]): number {
 export async function measureWrites(
   client: Client,
   { sizes, revisions }: { sizes: ReadonlyMap<string, number | null>; revisions: number },
-): Promise<Measured & { readonly existing: readonly string[] }> {
+): Promise<ChangeEstimate & { readonly existing: readonly string[] }> {
   const measured = new Measurement();
   const existing = new Set<string>();
   try {
@@ -149,7 +149,7 @@ function prefixOfAll(keys: readonly string[]): string {
   return prefix;
 }
 
-function isFragile({ key, raw, lease }: StoredEntry): boolean {
+function mayBeUnrestorable({ key, raw, lease }: StoredEntry): boolean {
   return lease !== undefined || !key.isWellFormed() || sizeOfText(key) > LIMITS.keyBytesMax ||
     sizeOfValue(raw) > LIMITS.valueBytesMax;
 }

@@ -3,7 +3,7 @@
 import type { BulkOptions } from "@raftkv/client";
 import type { Invocation } from "../command.ts";
 import { EXIT } from "../exit_code.ts";
-import { clauseOf, CommandFailure } from "../failures.ts";
+import { CommandFailure, reasonWithoutFullStop } from "../failures.ts";
 import { counted } from "../parse/units.ts";
 import { stopSignal } from "../stop_signal.ts";
 import { withProgress } from "../terminal/progress.ts";
@@ -41,7 +41,7 @@ export async function runInterruptible<T>(
     // A `CommandFailure` from `work` already says how to continue, so it gets no `advice`.
     const reason = error instanceof CommandFailure
       ? error.message
-      : `${clauseOf(error)}; ${advice}`;
+      : `${reasonWithoutFullStop(error)}; ${advice}`;
     const message = `The ${name} stopped after ${done} of ${counted(total, "key")}: ${reason}`;
     throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
   }

@@ -2,19 +2,19 @@
 
 import type { Invocation } from "../command.ts";
 import { counted } from "../parse/units.ts";
-import type { Measured } from "./footprints.ts";
+import type { ChangeEstimate } from "./footprints.ts";
 import { lineToPaste, type RollbackLine, rollbackLine } from "./rollback_line.ts";
 import type { Undoable, UndoCheck } from "./undo_check.ts";
 
 /** A bulk change that has been applied, with what is needed to report it. */
-export interface MadeChange {
+export interface AppliedChange {
   readonly check: UndoCheck;
   /** How well a rollback could restore the old values, as measured before the change. */
-  readonly measured: Pick<Measured, "fragile" | "isUndoAtomic">;
+  readonly measured: Pick<ChangeEstimate, "unrestorable" | "isUndoAtomic">;
   /** The rollbacks that together undo it, in the order of their revisions; at least one. */
   readonly rollbacks: readonly RollbackLine[];
   /** Whether to print the rollback commands. False if they would not undo just this change. */
-  readonly isOffered: boolean;
+  readonly showsUndo: boolean;
   readonly json: object;
   readonly text: string;
 }
@@ -25,7 +25,7 @@ export interface MadeChange {
  */
 export async function reportChange(
   invocation: Invocation,
-  { check, measured, rollbacks, isOffered, json, text }: MadeChange,
+  { check, measured, rollbacks, showsUndo, json, text }: AppliedChange,
 ): Promise<Undoable> {
   const { flags, output } = invocation;
   const outcome = await check.conclude({ to: rollbacks[0]!.to, until: rollbacks.at(-1)!.until });
@@ -35,16 +35,18 @@ export async function reportChange(
   }
   const isAtomic = measured.isUndoAtomic && rollbacks.length === 1;
   const undo = rollbacks.map((rollback) => rollbackLine(rollback, flags)).join(" && ");
-  const fields = isOffered
+  const fields = showsUndo
     ? { undo, undoAtomic: isAtomic, undoMsMax: check.historyMsMax }
     : { undoable: null };
   await output.result({ json: { ...json, ...outcome, ...fields }, text });
-  for (const rollback of isOffered ? rollbacks : []) {
+  for (const rollback of showsUndo ? rollbacks : []) {
     await check.offer(outcome, { line: lineToPaste(rollback, invocation), isAtomic });
   }
-  if (measured.fragile > 0) {
+  if (measured.unrestorable > 0) {
     await output.note(
-      `a rollback may skip ${counted(measured.fragile, "key")} that had a TTL or a lease, or ` +
+      `a rollback may skip ${
+        counted(measured.unrestorable, "key")
+      } that had a TTL or a lease, or ` +
         "that only etcd's API or Deno KV can write",
     );
   }

@@ -25,7 +25,7 @@ export interface Undoable {
 const SETTLE_MS_MAX = 10_000;
 const POLL_MS = 100;
 /** An undo is reported as certain only if the history will keep the change for at least this long. */
-const USE_MS_MIN = 30_000;
+const UNDO_WINDOW_MS_MIN = 30_000;
 
 const WARNINGS = {
   lost: "the history cannot keep this change, so that no rollback can undo it or reach an " +
@@ -44,9 +44,9 @@ export class UndoCheck {
   /** The node's description from before the first write; null if the node refused that request. */
   readonly #before: NodeAnswer | null;
   readonly #startedMs = performance.now();
-  #fate: HistoryFate = "kept";
+  #expectedEffect: HistoryFate = "kept";
   /** The reason why an undo is uncertain. */
-  #doubt = "the cluster does not say whether this change stays in its history";
+  #uncertaintyReason = "the cluster does not say whether this change stays in its history";
   #watching: Promise<void> | null = null;
   #watchedMs = performance.now();
 
@@ -96,10 +96,13 @@ export class UndoCheck {
 
   /** Whether the history is expected to lose revisions. */
   get expectsLoss(): boolean {
-    return this.#fate !== "kept";
+    return this.#expectedEffect !== "kept";
   }
 
-  /** Whether `revision` is expected to remain in the history after `change`. Call `forecast` first. */
+  /**
+   * Whether `revision` is expected to remain in the history after `change`. Call
+   * `predictHistoryLoss` first.
+   */
   expectsToKeep(revision: number, change: Footprint | null): boolean {
     const before = this.#before;
     if (before?.history === undefined || change === null) return true;
@@ -116,16 +119,18 @@ export class UndoCheck {
    * @param change The estimated size of the change; null if it is unknown; `compacts` if the
    * command itself compacts the history.
    */
-  async forecast(change: Footprint | "compacts" | null): Promise<string | null> {
+  async predictHistoryLoss(change: Footprint | "compacts" | null): Promise<string | null> {
     const before = this.#before;
     if (before === null || change === null) return null;
     // A new store is at revision 1.
-    this.#fate = change !== "compacts"
-      ? fateAt(before, change)
+    this.#expectedEffect = change !== "compacts"
+      ? historyEffectAt(before, change)
       : before.revision > 1
       ? "lost"
       : "kept";
-    return this.#fate === "kept" ? null : `${WARNINGS[this.#fate]}; ${await this.#backup()}`;
+    return this.#expectedEffect === "kept"
+      ? null
+      : `${WARNINGS[this.#expectedEffect]}; ${await this.#backup()}`;
   }
 
   /**
@@ -144,8 +149,8 @@ export class UndoCheck {
 
   async #watch(): Promise<void> {
     const node = await this.#client.describeNode();
-    if (fateAt(node, new Footprint()) === "kept" && !this.#isShortenedAt(node)) return;
-    this.#fate = "shortened";
+    if (historyEffectAt(node, new Footprint()) === "kept" && !this.#isShortenedAt(node)) return;
+    this.#expectedEffect = "shortened";
     await this.#invocation.output.note(`${WARNINGS.shortened}; ${await this.#backup()}`);
   }
 
@@ -162,7 +167,7 @@ export class UndoCheck {
   ): Promise<Undoable> {
     await this.#watching;
     const before = this.#before;
-    if (this.#fate === "lost") return { undoable: false };
+    if (this.#expectedEffect === "lost") return { undoable: false };
     if (before === null) return { undoable: null };
     const { to = before.revision, until } = revisions;
     const node = await this.#settled(to, until).catch(nullIfFailed);
@@ -194,7 +199,7 @@ export class UndoCheck {
     await this.#invocation.output.note(
       undoable
         ? `${kind}, and works for up to ${describeAge(this.historyMsMax!)}; to undo this: ${line}`
-        : `${kind}, and ${this.#doubt}; a rollback may fail: ${line}`,
+        : `${kind}, and ${this.#uncertaintyReason}; a rollback may fail: ${line}`,
     );
   }
 
@@ -217,16 +222,18 @@ export class UndoCheck {
       if (isSettled || node.compactRevision > to) return node;
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
-    this.#doubt = "the history is still being compacted";
+    this.#uncertaintyReason = "the history is still being compacted";
     return null;
   }
 
   #isCertainAt({ history }: NodeAnswer): boolean {
     if (history === undefined || this.#before?.history === undefined) return false;
     if (this.#before.history.memory.level === "full") {
-      this.#doubt = "the store was full, so the old values may no longer fit";
-    } else if (performance.now() - this.#startedMs + USE_MS_MIN > history.retention.ageMsMax) {
-      this.#doubt = "this change will soon be old enough to be compacted";
+      this.#uncertaintyReason = "the store was full, so the old values may no longer fit";
+    } else if (
+      performance.now() - this.#startedMs + UNDO_WINDOW_MS_MIN > history.retention.ageMsMax
+    ) {
+      this.#uncertaintyReason = "this change will soon be old enough to be compacted";
     } else return true;
     return false;
   }
@@ -247,7 +254,7 @@ export class UndoCheck {
   }
 }
 
-function fateAt(
+function historyEffectAt(
   { history, revision, compactRevision }: NodeAnswer,
   change: Footprint,
 ): HistoryFate {

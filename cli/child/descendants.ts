@@ -7,7 +7,7 @@ import { liveProcesses, processFile, type ProcessStat, processStat } from "../pr
  * Because the name is unique, a nested `raftkv lock` adds its own mark without overwriting this
  * one.
  */
-export function newMark(): string {
+export function newMarkerVariable(): string {
   return `RAFTKV_RUN_${crypto.randomUUID().replaceAll("-", "").toUpperCase()}`;
 }
 
@@ -32,13 +32,13 @@ export function trackDescendants(pid: number, mark: string): () => ProcessStat[]
   if (program === null) return () => [];
   const sessions = [processStat("self")?.session, pid];
   let known = new Set([identityOf(program)]);
-  const isProven = (each: ProcessStat) =>
+  const isKnownDescendant = (each: ProcessStat) =>
     known.has(identityOf(each)) || `\0${processFile(each.pid, "environ")}`.includes(`\0${mark}=`);
   return () => {
     const candidates = liveProcesses()
       .filter((each) => sessions.includes(each.session) && each.startTicks >= program.startTicks)
       .sort((a, b) => a.startTicks - b.startTicks || a.pid - b.pid);
-    const found = new Set(candidates.filter(isProven));
+    const found = new Set(candidates.filter(isKnownDescendant));
     // `env -i` drops the mark and `sudo` hides it, so children of known processes count too. The
     // loop also visits the processes that it adds to the set.
     const children = Map.groupBy(candidates, ({ parent }) => parent);
@@ -49,7 +49,7 @@ export function trackDescendants(pid: number, mark: string): () => ProcessStat[]
 }
 
 /** Sends a signal to a process, unless its pid has passed to another. */
-export function sendIfSame({ pid, startTicks }: ProcessStat, signal: Deno.Signal): void {
+export function signalIfSameProcess({ pid, startTicks }: ProcessStat, signal: Deno.Signal): void {
   try {
     if (processStat(pid)?.startTicks === startTicks) Deno.kill(pid, signal);
   } catch {

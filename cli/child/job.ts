@@ -3,7 +3,7 @@
 import { pause } from "../pause.ts";
 import { type ProcessStat, processStat } from "../process_table.ts";
 import { onAbort } from "../stop_signal.ts";
-import { identityOf, sendIfSame, trackDescendants } from "./descendants.ts";
+import { identityOf, signalIfSameProcess, trackDescendants } from "./descendants.ts";
 import type { StartClock } from "./start_clock.ts";
 import { StopDelays } from "./stop_delays.ts";
 
@@ -14,9 +14,9 @@ const LONG_WAIT_MS = 3_000;
  * How long before this process notices a signal the program's trap handler may already have started
  * a clean-up process, in clock ticks.
  */
-const DELAY_TICKS = 5;
-/** The upper bound for `DELAY_TICKS` on a busy machine. */
-const DELAY_TICKS_MAX = 100;
+const SIGNAL_DELAY_TICKS = 5;
+/** The upper bound for `SIGNAL_DELAY_TICKS` on a busy machine. */
+const SIGNAL_DELAY_TICKS_MAX = 100;
 
 interface StopOptions {
   /** Sends SIGTERM to the program alone. */
@@ -66,12 +66,12 @@ export class Job {
     const noticedTicks = this.#clock();
     const ownGroup = processStat("self")?.group;
     const members = this.scan().filter(({ group }) => group === ownGroup);
-    this.#stopTicks = Math.min(this.#stopTicks, noticedTicks - DELAY_TICKS);
+    this.#stopTicks = Math.min(this.#stopTicks, noticedTicks - SIGNAL_DELAY_TICKS);
     this.#groupCheck = isForGroup.then((isForAll) => {
       if (!isForAll) return;
       for (const each of members) {
         // A process that has no handler and is still alive probably did not get the signal.
-        const delayTicks = each.catchesSigterm ? DELAY_TICKS : DELAY_TICKS_MAX;
+        const delayTicks = each.catchesSigterm ? SIGNAL_DELAY_TICKS : SIGNAL_DELAY_TICKS_MAX;
         if (each.startTicks < noticedTicks - delayTicks) this.#signalled.add(identityOf(each));
         else this.#stopTicks = Math.min(this.#stopTicks, each.startTicks);
       }
@@ -80,7 +80,7 @@ export class Job {
 
   /** Stops the program, and then the descendants that it leaves behind. Resolves when none is left. */
   async stop({ terminate, lost, onLongWait }: StopOptions): Promise<void> {
-    this.#stopTicks = Math.min(this.#stopTicks, this.#clock() - DELAY_TICKS);
+    this.#stopTicks = Math.min(this.#stopTicks, this.#clock() - SIGNAL_DELAY_TICKS);
     let processes = this.scan();
     // If the lock is lost and the scan shows the program, it gets SIGTERM below, with its
     // descendants.
@@ -98,7 +98,7 @@ export class Job {
       processes = this.scan();
       if (ended.aborted || lost.aborted) this.#terminateLeftBehind(processes, lost);
       // A suspended process would never act on its signal.
-      for (const each of processes) if (each.isSuspended) sendIfSame(each, "SIGCONT");
+      for (const each of processes) if (each.isSuspended) signalIfSameProcess(each, "SIGCONT");
       emptyScans = ended.aborted && processes.length === 0 ? emptyScans + 1 : 0;
       pollMs = emptyScans > 0 ? POLL_MS_MIN : Math.min(2 * pollMs, POLL_MS_MAX);
     }
@@ -118,6 +118,6 @@ export class Job {
 
   #terminate(step: ProcessStat): void {
     this.#signalled.add(identityOf(step));
-    sendIfSame(step, "SIGTERM");
+    signalIfSameProcess(step, "SIGTERM");
   }
 }

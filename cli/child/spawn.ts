@@ -19,7 +19,7 @@ export function spawn(
   env: Readonly<Record<string, string>>,
 ): Deno.ChildProcess {
   try {
-    using _ = ignoreAsAtStart();
+    using _ = restoreIgnoredSignals();
     return new Deno.Command(name, { args, env }).spawn();
   } catch (error) {
     throw new CommandFailure(`Cannot run ${name}: ${reasonOf(error)}`, { code: "program_failed" });
@@ -75,7 +75,7 @@ function withoutVariables<T>(names: readonly string[], work: () => T): T {
  * listened for it. Starting the program through a shell would also work, but the shell would drop
  * variables such as `a.b`, and hide that the program is missing.
  */
-function ignoreAsAtStart(): Disposable | null {
+function restoreIgnoredSignals(): Disposable | null {
   const ignored = ignoredAtStart() ?? [];
   const libc = ignored.length === 0 ? null : openLibc();
   if (libc === null) return null;

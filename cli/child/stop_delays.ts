@@ -8,12 +8,12 @@ import { identityOf } from "./descendants.ts";
  * Grace period for a process started during the program's clean-up, so that it can call `setsid`
  * and become a daemon.
  */
-const SETSID_TICKS = TICKS_PER_SECOND;
+const SETSID_GRACE_TICKS = TICKS_PER_SECOND;
 /**
  * Grace period for descendants with a SIGTERM handler, to which the program may have forwarded the
  * signal itself.
  */
-const SHUTDOWN_TICKS = 2 * TICKS_PER_SECOND;
+const SHUTDOWN_GRACE_TICKS = 2 * TICKS_PER_SECOND;
 /** Orphans that keep replacing themselves within their first second are stopped after this time. */
 const RESPAWN_TICKS_MAX = 3 * TICKS_PER_SECOND;
 
@@ -26,11 +26,11 @@ interface Times {
 /** Decides when each descendant that a stopped program leaves behind should get SIGTERM. */
 export class StopDelays {
   /** The identities of the processes that any scan has seen with a handler for SIGTERM. */
-  readonly #catchers = new Set<string>();
+  readonly #withSigtermHandler = new Set<string>();
   #processes: readonly ProcessStat[] = [];
   #programEndTicks: number | undefined;
   /**
-   * The last time at which the job had a process that was not within its `SETSID_TICKS` grace
+   * The last time at which the job had a process that was not within its `SETSID_GRACE_TICKS` grace
    * period.
    */
   #olderSeenTicks: number | undefined;
@@ -41,27 +41,29 @@ export class StopDelays {
    */
   onScan(processes: readonly ProcessStat[]): void {
     this.#processes = processes;
-    for (const each of processes) if (each.catchesSigterm) this.#catchers.add(identityOf(each));
+    for (const each of processes) {
+      if (each.catchesSigterm) this.#withSigtermHandler.add(identityOf(each));
+    }
   }
 
   /**
-   * Returns the processes that should get SIGTERM now. The first call starts the `SHUTDOWN_TICKS`
+   * Returns the processes that should get SIGTERM now. The first call starts the `SHUTDOWN_GRACE_TICKS`
    * grace period.
    *
    * @param steps The processes of the last scan that still need SIGTERM, parents first.
    */
   due(steps: readonly ProcessStat[], { nowTicks, stopTicks }: Times): ProcessStat[] {
     const isNew = ({ startTicks }: ProcessStat) =>
-      startTicks >= stopTicks && nowTicks < startTicks + SETSID_TICKS;
+      startTicks >= stopTicks && nowTicks < startTicks + SETSID_GRACE_TICKS;
     this.#programEndTicks ??= nowTicks;
     if (this.#olderSeenTicks === undefined || !this.#processes.every(isNew)) {
       this.#olderSeenTicks = nowTicks;
     }
-    const delaysCatchers = nowTicks < this.#programEndTicks + SHUTDOWN_TICKS;
+    const delaysCatchers = nowTicks < this.#programEndTicks + SHUTDOWN_GRACE_TICKS;
     const delaysNew = nowTicks < this.#olderSeenTicks + RESPAWN_TICKS_MAX;
     const delayed = new Set<number>();
     for (const step of steps) {
-      const mayShutDown = delaysCatchers && this.#catchers.has(identityOf(step));
+      const mayShutDown = delaysCatchers && this.#withSigtermHandler.has(identityOf(step));
       const mayDetach = delaysNew && isNew(step);
       // If a step died before its script got the signal, the script would start its next step.
       if (mayShutDown || mayDetach || delayed.has(step.parent)) delayed.add(step.pid);

@@ -4,7 +4,12 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, reasonOf } from "../failures.ts";
-import { MOMENT_HELP, momentIn, type Point, pointOf } from "../parse/moment.ts";
+import {
+  type AbsoluteRevisionOrTime,
+  resolveRelativeTime,
+  revisionOrTimeIn,
+  WHEN_HELP,
+} from "../parse/revision_or_time.ts";
 
 /** The `raftkv audit` command, which turns audit logging on or off, and prints the audit log. */
 export const auditCommand: Command = {
@@ -37,7 +42,7 @@ export const auditCommand: Command = {
         value: "WHEN",
         summary: "print only the lines since this revision or time",
       }],
-      details: [MOMENT_HELP],
+      details: [WHEN_HELP],
       examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
       job: "print",
       run: log,
@@ -61,9 +66,9 @@ async function setAudit(invocation: Invocation, audit: boolean): Promise<ExitCod
 }
 
 async function log(invocation: Invocation<never, "since">): Promise<ExitCode> {
-  const since = momentIn(invocation.flags, "since");
+  const since = revisionOrTimeIn(invocation.flags, "since");
   await using client = connectFor(invocation, { isInOrder: true });
-  const point = since && await pointOf(client, since);
+  const point = since && await resolveRelativeTime(client, since);
   const lines = await client.auditLog().catch((error) => {
     throw new CommandFailure(`No node sent its audit log: ${reasonOf(error)}`, {
       code: "no_audit_log",
@@ -76,7 +81,10 @@ async function log(invocation: Invocation<never, "since">): Promise<ExitCode> {
 }
 
 /** Yields the audit log, starting with the first line at or after a revision or time. */
-async function* linesSince(point: Point, log: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+async function* linesSince(
+  point: AbsoluteRevisionOrTime,
+  log: AsyncIterable<Uint8Array>,
+): AsyncGenerator<string> {
   const isReached = (line: string) =>
     "revision" in point
       ? Number(/"revision":(\d{1,16})/.exec(line)?.[1]) >= point.revision

@@ -98,7 +98,7 @@ async function cluster(
     }
   } catch (error) {
     throw error instanceof ClusterFailed
-      ? failure("cluster_failed", advised(error.message))
+      ? failure("cluster_failed", withPortAdvice(error.message))
       : error;
   } finally {
     const isClean = await supervisor.stop();
@@ -115,7 +115,7 @@ function after(delayMs: number, callback: () => void): () => void {
 }
 
 /** Appends advice about `--ports` to a node's message that its port is taken. */
-function advised(message: string): string {
+function withPortAdvice(message: string): string {
   return message.endsWith(": The port is taken")
     ? `${message}; choose others with --ports`
     : message;

@@ -3,7 +3,12 @@
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { isBeforeHistory, MOMENT_HELP, parseMoment, revisionAt } from "../parse/moment.ts";
+import {
+  isBeforeHistory,
+  parseRevisionOrTime,
+  revisionAt,
+  WHEN_HELP,
+} from "../parse/revision_or_time.ts";
 
 /** Deletes the history before a revision. */
 export const compactCommand: Command = defineCommand({
@@ -14,16 +19,16 @@ export const compactCommand: Command = defineCommand({
   details: [
     "Revisions before WHEN can no longer be read or watched. The cluster also compacts by " +
     "itself: it keeps the last hour of history, but not more than 100,000 revisions or 256 MiB.",
-    MOMENT_HELP,
+    WHEN_HELP,
   ],
   examples: [{ line: "raftkv compact 1200", meaning: "Delete the history before revision 1200" }],
   run: compact,
 });
 
 async function compact(invocation: Invocation, text: string): Promise<ExitCode> {
-  const moment = parseMoment(text, "WHEN");
+  const when = parseRevisionOrTime(text, "WHEN");
   await using client = connectFor(invocation);
-  const until = await revisionAt(client, moment).catch(async (error) => {
+  const until = await revisionAt(client, when).catch(async (error) => {
     if (!isBeforeHistory(error)) throw error;
     await invocation.output.note(`nothing is deleted: ${error.message}`);
     return null;

@@ -73,7 +73,7 @@ async function del(invocation: Invocation<"dry-run" | "prefix" | "yes">): Promis
   const response = isOne
     ? await client.delete(key)
     : await deleteInTxn(client, keys.map((key) => remove(key)));
-  if (response.deleted === 0) throw await nothingAt(invocation, key);
+  if (response.deleted === 0) throw await nothingToDeleteFailure(invocation, key);
   const what = isOne ? printableKey(key) : counted(response.deleted, "key");
   await output.result({ json: response, text: `deleted ${what} at revision ${response.revision}` });
   return EXIT.ok;
@@ -103,7 +103,7 @@ async function checkIsNoRange(
   await confirmWarning(invocation, { warning });
 }
 
-async function nothingAt(
+async function nothingToDeleteFailure(
   { flags, output }: Invocation<"prefix">,
   key: string,
 ): Promise<CommandFailure> {
@@ -119,10 +119,10 @@ async function preview(
   const count = invocation.flags.has("prefix")
     ? await countBelow(client, keys)
     : (await Promise.all(keys.map((key) => client.get(key)))).filter(Boolean).length;
-  if (count === 0) throw await nothingAt(invocation, keys[0]!);
+  if (count === 0) throw await nothingToDeleteFailure(invocation, keys[0]!);
   if (invocation.flags.has("prefix") && !invocation.output.isJson) {
     const { check, footprint } = await prepare(invocation, client, keys);
-    const warning = await check.forecast(footprint);
+    const warning = await check.predictHistoryLoss(footprint);
     if (warning !== null) await invocation.output.note(warning);
   }
   const text = `would delete ${counted(count, "key")}`;
@@ -166,18 +166,18 @@ async function deletePrefixes(
   prefixes: readonly string[],
 ): Promise<ExitCode> {
   const { check, ...measured } = await prepare(invocation, client, prefixes);
-  const { footprint, fragile, keys } = measured;
+  const { footprint, unrestorable, keys } = measured;
   const places = prefixes.map((prefix) => `${printableKey(prefix)}…`).join(", ");
   const subject = `This deletes ${counted(keys, "key")}: ${places}`;
-  await confirmWarning(invocation, { subject, warning: await check.forecast(footprint) });
+  await confirmWarning(invocation, { subject, warning: await check.predictHistoryLoss(footprint) });
   const { response, rollbacks } = await deleteAtOnce(client, prefixes) ??
     await deleteInBatches(invocation, { prefixes, mayUndo: !check.expectsLoss });
   const { deleted, revision } = response;
-  if (deleted === 0) throw await nothingAt(invocation, prefixes[0]!);
+  if (deleted === 0) throw await nothingToDeleteFailure(invocation, prefixes[0]!);
   // A token that may not read the keys cannot roll them back.
-  const isOffered = footprint !== null && fragile < deleted;
+  const showsUndo = footprint !== null && unrestorable < deleted;
   const text = `deleted ${counted(deleted, "key")} at revision ${revision}`;
-  await reportChange(invocation, { check, measured, rollbacks, isOffered, json: response, text });
+  await reportChange(invocation, { check, measured, rollbacks, showsUndo, json: response, text });
   return EXIT.ok;
 }
 
@@ -208,7 +208,7 @@ function isTooLarge(error: unknown): boolean {
  * The error for keys that cannot be split into batches. The bounds of a batch must be UTF-8 of at
  * most 2,048 bytes, and there may be no such bound between keys written through etcd's API.
  */
-const INSEPARABLE =
+const UNSPLITTABLE_KEYS_MESSAGE =
   "Too many of the remaining keys are not UTF-8, or differ only after 2,048 bytes; " +
   "delete them through etcd's API, as with etcdctl del --prefix";
 
@@ -229,7 +229,9 @@ async function deleteInBatches(
     for (const prefix of prefixes) {
       const options = { signal, onProgress: (keys: number) => onProgress(deleted + keys) };
       const done = await client.deletePrefix(prefix, options).catch((error) => {
-        throw isTooLarge(error) ? new CommandFailure(INSEPARABLE, { code: error.code }) : error;
+        throw isTooLarge(error)
+          ? new CommandFailure(UNSPLITTABLE_KEYS_MESSAGE, { code: error.code })
+          : error;
       });
       deleted += done.deleted;
       revision = done.revision;

@@ -8,7 +8,7 @@ import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { differenceLines } from "../terminal/difference.ts";
 import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
-import { MOMENT_HELP, parseMoment, revisionToRead } from "../parse/moment.ts";
+import { parseRevisionOrTime, revisionToRead, WHEN_HELP } from "../parse/revision_or_time.ts";
 
 /** Prints the differences between two revisions. */
 export const diffCommand: Command = defineCommand({
@@ -20,7 +20,7 @@ export const diffCommand: Command = defineCommand({
     "Prints + for an added key, - for a deleted key, and both for a changed value. Neither " +
     "revision may be compacted. With --json, each key is one line of JSON with its state " +
     "before and after. WHEN2 is now by default.",
-    MOMENT_HELP,
+    WHEN_HELP,
     DENO_KEY_HELP,
   ],
   examples: [
@@ -39,8 +39,8 @@ async function diff(
   second = "now",
   argument = "",
 ): Promise<ExitCode> {
-  const from = parseMoment(first, "WHEN1");
-  const to = parseMoment(second, "WHEN2");
+  const from = parseRevisionOrTime(first, "WHEN1");
+  const to = parseRevisionOrTime(second, "WHEN2");
   await using client = connectFor(invocation, { isLong: true });
   const revisions = [await revisionToRead(client, from), await revisionToRead(client, to)] as const;
   const prefix = await prefixIn(client, argument);

@@ -77,12 +77,12 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
   // Only the given endpoints count here: a split that involves other nodes must not fail the probe
   // of a healthy node.
   const [split] = splitsIn(views);
-  if (split?.kind === "stores") throw differentClusters(split);
+  if (split?.kind === "stores") throw differentClustersFailure(split);
   if (comparison instanceof CommandFailure) throw comparison;
   if (split !== undefined || (compared !== null && hasDifference(compared))) return EXIT.failed;
-  const hasTrouble = reasons.size > 0 || findings.some(({ level }) => failing.includes(level)) ||
+  const hasProblem = reasons.size > 0 || findings.some(({ level }) => failing.includes(level)) ||
     nodes.some((node) => "status" in node && node.refusesWrites !== undefined);
-  const isClean = failing.length === 0 || !hasTrouble;
+  const isClean = failing.length === 0 || !hasProblem;
   return nodes.every(canServe) && isClean ? EXIT.ok : EXIT.failed;
 }
 
@@ -99,15 +99,15 @@ function failingLevelsIn({ flags }: Invocation<"strict", "fail-on">): readonly F
 function describeFinding({ level, problem, remedy, since }: Finding, style: Style): string {
   const label = level === "critical" ? style.red(level) : style.yellow(level);
   const time = since && new Date(since.timeMs).toISOString().replace(/\.\d+/, "");
-  const onset = since && time ? ` ${describeOnset(since, time)}.` : "";
-  return `${label}: ${problem}${onset}\n  ${remedy}`;
+  const start = since && time ? ` ${describeOnset(since, time)}.` : "";
+  return `${label}: ${problem}${start}\n  ${remedy}`;
 }
 
 /**
  * Returns the `different_clusters` error for endpoints that belong to different stores, as a client
  * that used all of them would get it.
  */
-function differentClusters({ sides }: Split): CommandFailure {
+function differentClustersFailure({ sides }: Split): CommandFailure {
   const one = sides[0]![0]!;
   const other = sides[1]![0]!;
   return new CommandFailure(

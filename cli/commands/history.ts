@@ -9,11 +9,11 @@ import { DENO_KEY_HELP, keyIn } from "../parse/keys.ts";
 import {
   describeTime,
   isBeforeHistory,
-  type Moment,
-  MOMENT_HELP,
-  momentIn,
   revisionAt,
-} from "../parse/moment.ts";
+  type RevisionOrTime,
+  revisionOrTimeIn,
+  WHEN_HELP,
+} from "../parse/revision_or_time.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { countIn } from "../parse/units.ts";
 import { printableKey, shortened, shownPair } from "../terminal/printable.ts";
@@ -35,7 +35,7 @@ export const historyCommand: Command = defineCommand({
     "Prints a line for each write and deletion, newest first, with its time and revision. By " +
     "default the history covers the last hour, plus the value that the key had before that. " +
     "Exits with code 4 if the history has no version of the key.",
-    MOMENT_HELP,
+    WHEN_HELP,
     DENO_KEY_HELP,
   ],
   examples: [{ line: "raftkv history db.host", meaning: "Show when the key had which value" }],
@@ -51,7 +51,7 @@ async function history(
 ): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   let left = countIn(flags, "limit", { min: 1 }) ?? Infinity;
-  const since = momentIn(flags, "since") ?? { revision: 0 };
+  const since = revisionOrTimeIn(flags, "since") ?? { revision: 0 };
   await using client = connectFor(invocation, { isLong: true });
   const options = await readOptionsOf(client, flags);
   const key = await keyIn(client, argument);
@@ -74,7 +74,7 @@ async function history(
 /** Returns the first revision that `--since` includes; 0 if the history begins after that time. */
 async function firstRevisionSince(
   client: Client,
-  since: Moment,
+  since: RevisionOrTime,
   { consistency = "linearizable" }: ReadOptions,
 ): Promise<number> {
   if ("revision" in since) return since.revision;

@@ -7,7 +7,7 @@ import { connectFor, timeoutMsOf } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "../deno_kv/location.ts";
 import { ETCD_FLAGS, etcdFlagIn, type EtcdOption, isEtcdServer } from "../etcd/location.ts";
 import type { EtcdTarget } from "../etcd/target.ts";
-import { beyondLimits, needsEtcdApi } from "./import/beyond_limits.ts";
+import { asEtcdOnlyPair, needsEtcdApi } from "./import/etcd_only_pairs.ts";
 import { counted, countIn, describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { describeLeased, formatAmong, FORMATS } from "../sources/pair.ts";
@@ -168,7 +168,7 @@ async function checkHistory(invocation: Invocation<"yes">, client: Client, sourc
   const measured = again && await measure(client, { ...source, input: again });
   const check = await UndoCheck.begin(invocation, client);
   const subject = `The import replaces ${counted(measured?.existing.length ?? 0, "key")}.`;
-  const warning = await check.forecast(measured?.footprint ?? null);
+  const warning = await check.predictHistoryLoss(measured?.footprint ?? null);
   await confirmWarning(invocation, { subject, warning, signal });
   return check;
 }
@@ -204,7 +204,7 @@ async function store(invocation: Invocation<"yes">, source: Source): Promise<Exi
   const native: PairWriter = (pairs) => output.track(putAll(pairs));
   const viaEtcd: PairWriter = async (pairs) => {
     const target = await (etcd ??= openEtcd());
-    await output.track(target.put(pairs.map((pair) => beyondLimits(pair)!)));
+    await output.track(target.put(pairs.map((pair) => asEtcdOnlyPair(pair)!)));
   };
   const painter = new ProgressBar(invocation.context.stderr);
   const startedMs = performance.now();

@@ -81,13 +81,13 @@ async function put(
   if (response.version === 1 && isHiddenFromPrograms(key)) {
     await invocation.output.note(HIDDEN_KEY_WARNING);
   }
-  const slip = slipIn(invocation, value);
-  if (slip !== null) await invocation.output.note(slip);
+  const mistake = mistakeWarningFor(invocation, value);
+  if (mistake !== null) await invocation.output.note(mistake);
   return EXIT.ok;
 }
 
 /** Returns a note if the stored value is probably not the one that was meant; null otherwise. */
-function slipIn(
+function mistakeWarningFor(
   { positionals: [, given = ""] }: Invocation,
   value: unknown,
 ): string | null {

@@ -14,7 +14,7 @@ import { supervise } from "../supervise.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { connectWaiting } from "../waiting_client.ts";
 import { checkUntil, parseCheck } from "./register/check.ts";
-import { Listing } from "./register/listing.ts";
+import { RegisteredKey } from "./register/registered_key.ts";
 
 /**
  * The `raftkv register` command, which keeps a key in the store for service discovery while a
@@ -82,17 +82,17 @@ async function register(
     onError: (error) => isTaken(error) && mustWait.abort(),
   });
   const { client, tell } = waiting;
-  await using listing = new Listing((signal) =>
+  await using registeredKey = new RegisteredKey((signal) =>
     client.register(key, value, { signal, ...ttl === undefined ? {} : { ttl } })
   );
   const reportRefusals = () => {
-    listing.onRefusal = (error) => tell(`the key is not registered: ${reasonOf(error)}`);
+    registeredKey.onRefusal = (error) => tell(`the key is not registered: ${reasonOf(error)}`);
   };
-  if (check === null) listing.setServing(true);
-  else void checkUntil(listing.closed, { url: check, listing, tell });
+  if (check === null) registeredKey.setServing(true);
+  else void checkUntil(registeredKey.closed, { url: check, registeredKey, tell });
 
   if (program.length === 0) {
-    await Promise.race([listing.first, anyAborted(stop.signal)]);
+    await Promise.race([registeredKey.first, anyAborted(stop.signal)]);
     if (stop.signal.aborted) return EXIT.ok;
     reportRefusals();
     await output.result({ json: { key }, text: `${printableKey(key)} is registered` });
@@ -103,15 +103,17 @@ async function register(
   // With `--check`, the key is written only after the program has started, so use a read to detect
   // a wrong token before that.
   const accepted = check === null
-    ? listing.first
-    : client.get(key, { signal: listing.closed, timeoutMs: Infinity });
+    ? registeredKey.first
+    : client.get(key, { signal: registeredKey.closed, timeoutMs: Infinity });
   const limit = pause(timeoutMs, AbortSignal.any([mustWait.signal, stop.signal]));
   const isInTime = await Promise.race([accepted.then(() => true), limit])
     .finally(() => mustWait.abort());
   stop.signal.throwIfAborted();
   if (!isInTime) tell(`the program starts now, and ${key} will be registered as soon as possible`);
   reportRefusals();
-  return await supervise(context, program, { beforeSignal: (name) => listing.onSignal(name) });
+  return await supervise(context, program, {
+    beforeSignal: (name) => registeredKey.onSignal(name),
+  });
 }
 
 function isTaken(error: Error): boolean {

@@ -7,7 +7,7 @@ import { NodeLog } from "./cluster/node_log.ts";
 import { readInput } from "../context.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import type { Flag } from "../flag.ts";
-import { BEYOND_RESTART, EXIT, type ExitCode } from "../exit_code.ts";
+import { EXIT, type ExitCode, PERMANENT_EXIT_CODES } from "../exit_code.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 import { findMemory, memoryShareOf } from "./serve/memory_share.ts";
 
@@ -56,28 +56,28 @@ export const serveCommand: Command = defineCommand({
   ],
   run: serve,
   onWrongLine: ({ args, error, ...world }) =>
-    args.includes("--stay") ? stayAfterWrongLine(world, error) : null,
+    args.includes("--stay") ? waitAfterUsageError(world, error) : null,
 });
 
-type World = Pick<Invocation, "output" | "context">;
+type OutputAndContext = Pick<Invocation, "output" | "context">;
 
 /**
  * With `--stay`, reports a usage error and waits to be stopped, because a restart would fail the
  * same way.
  */
-async function stayAfterWrongLine(world: World, failure: unknown): Promise<ExitCode> {
+async function waitAfterUsageError(world: OutputAndContext, failure: unknown): Promise<ExitCode> {
   const { promise: stopped, resolve } = Promise.withResolvers<void>();
   const unlisten = world.context.onStop(() => resolve(), { isServer: true });
   try {
-    return await stay(world, { failure, exitCode: EXIT.usage, stopped });
+    return await waitToBeStopped(world, { failure, exitCode: EXIT.usage, stopped });
   } finally {
     unlisten();
   }
 }
 
 /** Writes why the node does not run, and waits until the process is asked to stop. */
-async function stay(
-  { output }: World,
+async function waitToBeStopped(
+  { output }: OutputAndContext,
   { failure, exitCode, stopped }: {
     readonly failure: unknown;
     readonly exitCode: ExitCode;
@@ -107,7 +107,7 @@ function isPaused({ flags, context }: Invocation<never, "pause">): boolean {
 }
 
 /** Keeps a container running without a node, until the process is asked to stop. */
-async function pause({ output }: World, stopped: Promise<unknown>): Promise<ExitCode> {
+async function pause({ output }: OutputAndContext, stopped: Promise<unknown>): Promise<ExitCode> {
   await waitForReader(output.result({
     json: { event: "paused" },
     text: "paused; to run the node, start it without --pause and RAFTKV_PAUSE",
@@ -202,9 +202,9 @@ async function serve(
       log.print({ event: "failed", message: failure.message });
       return exitCode;
     }
-    const isFinal = exitCode === EXIT.usage || BEYOND_RESTART.includes(exitCode);
+    const isFinal = exitCode === EXIT.usage || PERMANENT_EXIT_CODES.includes(exitCode);
     if (isFinal && invocation.flags.has("stay")) {
-      return await stay(invocation, { failure, exitCode, stopped: stop.promise });
+      return await waitToBeStopped(invocation, { failure, exitCode, stopped: stop.promise });
     }
     await waitForReader(invocation.output.fail(failure));
     return exitCode;

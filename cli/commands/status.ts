@@ -68,7 +68,7 @@ export function describeStatus(response: ClusterStatusAnswer, style: Style): str
     ...backupLines(response, style),
     ...versionLines(response),
     ...machineLines(response),
-    ...wayBackLines(response),
+    ...downgradeWarningLines(response),
   ].join("\n");
 }
 
@@ -98,14 +98,14 @@ function skewLines({ nodes, nodeId }: ClusterStatusAnswer): readonly string[] {
  * Every release that reports a cluster version supports this version, so a cluster stays below it
  * only if its upgrade is held back.
  */
-const VERSION_UNPOSTPONED_MIN = 3;
+const BASELINE_CLUSTER_VERSION = 3;
 
 /** Names the members that an upgrade of the cluster version waits for. */
 function versionLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer): readonly string[] {
   // Without a leader, a restarted node has not applied its log.
   if (clusterVersion === undefined || leaderId === null) return [];
   const newest = Math.max(...nodes.map((node) => node.clusterVersionMax ?? 0));
-  if (Math.max(newest, clusterVersion) < VERSION_UNPOSTPONED_MIN) {
+  if (Math.max(newest, clusterVersion) < BASELINE_CLUSTER_VERSION) {
     return [`cluster version ${clusterVersion}; --cluster-version-max postpones later ones`];
   }
   const awaited = nodes.filter((node) => node.clusterVersionMax !== newest).map(({ id }) => id);
@@ -129,9 +129,11 @@ function machineLines({ machineVersion, leaderId, nodes }: ClusterStatusAnswer):
  * a release without `--heal`. Such a release does not match the member's name in `--id` to its new
  * id.
  */
-function wayBackLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer): readonly string[] {
+function downgradeWarningLines(
+  { clusterVersion, leaderId, nodes }: ClusterStatusAnswer,
+): readonly string[] {
   if (clusterVersion === undefined || leaderId === null) return [];
-  if (clusterVersion >= VERSION_UNPOSTPONED_MIN) return [];
+  if (clusterVersion >= BASELINE_CLUSTER_VERSION) return [];
   return nodes.filter(({ id }) => nameOf(id) !== id).map(({ id }) =>
     `${id} rejoined under a new id: before you downgrade it to a release without --heal, ` +
     `remove --id and RAFTKV_ID`

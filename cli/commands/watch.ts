@@ -17,7 +17,12 @@ import {
 } from "../terminal/printable.ts";
 import { stopSignal } from "../stop_signal.ts";
 import { DENO_KEY_HELP, keyIn, prefixIn } from "../parse/keys.ts";
-import { type Moment, MOMENT_HELP, momentIn, revisionToRead } from "../parse/moment.ts";
+import {
+  type RevisionOrTime,
+  revisionOrTimeIn,
+  revisionToRead,
+  WHEN_HELP,
+} from "../parse/revision_or_time.ts";
 import { counted } from "../parse/units.ts";
 
 /** Prints changes of keys until it is stopped. */
@@ -43,7 +48,7 @@ export const watchCommand: Command = defineCommand({
     "printed instead. Ctrl-C ends the watch.",
     "With --json, each event is one line of JSON. If no node responds within --timeout at the " +
     "start, the command fails.",
-    MOMENT_HELP,
+    WHEN_HELP,
     DENO_KEY_HELP,
   ],
   examples: [
@@ -68,7 +73,9 @@ async function watch(
   const { flags, output, context } = invocation;
   const [prefix = ""] = invocation.positionals;
   const key = flags.get("key");
-  const [from, other] = (["from", "since"] as const).flatMap((name) => momentIn(flags, name) ?? []);
+  const [from, other] = (["from", "since"] as const).flatMap((name) =>
+    revisionOrTimeIn(flags, name) ?? []
+  );
   if (other !== undefined) throw new UsageError("Cannot use --since together with --from");
   if (key !== undefined && invocation.positionals.length > 0) {
     throw new UsageError("Cannot use PREFIX together with --key");
@@ -107,7 +114,7 @@ async function watch(
   return EXIT.ok;
 }
 
-async function startOf(client: Client, from: Moment | undefined): Promise<WatchOptions> {
+async function startOf(client: Client, from: RevisionOrTime | undefined): Promise<WatchOptions> {
   if (from === undefined) return {};
   // The revision that was current at a time was written before it.
   return "revision" in from ? from : { revision: await revisionToRead(client, from) + 1 };

@@ -111,7 +111,7 @@ export class DirectConnections {
     const { origin, hostname, protocol } = new URL(url);
     const isSecure = protocol === "https:" || protocol === "wss:";
     if (!isSecure && !isLoopback(hostname)) return {};
-    const way = this.#ways.get(origin) ?? (isSecure ? secureWay(this.#tls) : directWay(url));
+    const way = this.#ways.get(origin) ?? (isSecure ? tlsHttpClient(this.#tls) : directWay(url));
     this.#ways.set(origin, way);
     return way;
   }
@@ -125,7 +125,7 @@ export class DirectConnections {
  * Returns an HTTP client for TLS. It uses HTTP/1.1, because Deno keeps an unresponsive HTTP/2
  * connection after a timeout.
  */
-function secureWay({ ca, ...own }: ClientCredentials["tls"] = {}): DirectWay {
+function tlsHttpClient({ ca, ...own }: ClientCredentials["tls"] = {}): DirectWay {
   const caCerts = ca === undefined ? [] : [ca];
   const client = Deno.createHttpClient({ ...own, caCerts, http2: false });
   return { client, [Symbol.dispose]: () => client.close() };

@@ -17,7 +17,7 @@ export interface ClientCredentials {
  * @throws {UsageError} if a file cannot be used
  */
 export function credentialsOf(invocation: Invocation): ClientCredentials {
-  return usable(() => ({ token: tokenOf(invocation), tls: tlsOf(invocation, TLS_FLAGS) }));
+  return withUsageErrors(() => ({ token: tokenOf(invocation), tls: tlsOf(invocation, TLS_FLAGS) }));
 }
 
 /**
@@ -56,10 +56,10 @@ export function certificatesOf<Name extends string>(
   invocation: Invocation<never, Name>,
   names: TlsFlags<NoInfer<Name>>,
 ): TlsOptions | undefined {
-  return usable(() => tlsOf(invocation, names));
+  return withUsageErrors(() => tlsOf(invocation, names));
 }
 
-function usable<T>(read: () => T): T {
+function withUsageErrors<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -82,14 +82,14 @@ export function hasCertificates(invocation: Invocation): boolean {
  * Returns the access token in the environment, or an empty string. Under `raftkv lock`,
  * `RAFTKV_TOKEN` holds the numeric fencing token, and the access token is in `RAFTKV_ACCESS_TOKEN`.
  */
-export function variableToken({ context }: Invocation): string {
+export function tokenFromEnvironment({ context }: Invocation): string {
   const given = context.env("RAFTKV_TOKEN")?.trim() ?? "";
   return /^\d{0,15}$/.test(given) ? context.env("RAFTKV_ACCESS_TOKEN") ?? "" : given;
 }
 
 function tokenOf(invocation: Invocation): string | undefined {
   const file = tokenFileOf(invocation);
-  return file === null ? variableToken(invocation) || undefined : readToken(file);
+  return file === null ? tokenFromEnvironment(invocation) || undefined : readToken(file);
 }
 
 /**
@@ -97,7 +97,7 @@ function tokenOf(invocation: Invocation): string | undefined {
  * which wins over `RAFTKV_TOKEN_FILE`.
  */
 function tokenFileOf(invocation: Invocation) {
-  const isInVariable = variableToken(invocation) !== "" &&
+  const isInVariable = tokenFromEnvironment(invocation) !== "" &&
     invocation.flags.get("token-file") === undefined;
   return isInVariable ? null : fileOf(invocation, "token-file");
 }

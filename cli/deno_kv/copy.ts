@@ -6,7 +6,7 @@ import { setImmediate } from "node:timers/promises";
 import type { Sink } from "../context.ts";
 import { ProgressBar } from "../terminal/progress.ts";
 import type { Entry, Source, Target } from "./entry.ts";
-import { clauseOf, CommandFailure } from "../failures.ts";
+import { CommandFailure, reasonWithoutFullStop } from "../failures.ts";
 
 /** The limits of a write that every server of KV Connect accepts. */
 const BATCH: BatchLimits<Entry> = {
@@ -56,11 +56,11 @@ export async function copy(
  * Returns an error with the same code and outcome, and with `state` appended to its message.
  * `state` says how far the import or export got.
  */
-export function moveFailure(error: unknown, state: string): Error {
+export function copyFailure(error: unknown, state: string): Error {
   if (error instanceof DOMException && error.name === "AbortError") {
     return new CommandFailure(`Stopped; ${state}`, { code: "interrupted" });
   }
-  const message = `${clauseOf(error)}; ${state}`;
+  const message = `${reasonWithoutFullStop(error)}; ${state}`;
   if (error instanceof KvError) return new KvError(message, error);
   return error instanceof CommandFailure ? new CommandFailure(message, error) : new Error(message);
 }

@@ -68,8 +68,8 @@ async function copyDatabase(from: string, to: string): Promise<void> {
 function inspect(database: DatabaseSync): { size: number; queued: number } {
   const column = (sql: string) => database.prepare(sql).all().map((row) => Object.values(row)[0]);
   const countOf = (table: unknown) => Number(column(`SELECT count(*) FROM ${table}`)[0]);
-  const [verdict] = column("PRAGMA quick_check(1)");
-  if (verdict !== "ok") throw new Error(`${verdict}`.replaceAll("\n", " "));
+  const [checkResult] = column("PRAGMA quick_check(1)");
+  if (checkResult !== "ok") throw new Error(`${checkResult}`.replaceAll("\n", " "));
   const queues = column("SELECT name FROM sqlite_master WHERE name IN ('queue', 'queue_running')");
   return {
     size: countOf("(SELECT k, v, v_encoding FROM kv)"),

@@ -7,7 +7,7 @@ import type { Invocation } from "../command.ts";
 import { endpointsOf } from "../connect/connection.ts";
 import { credentialsOf } from "../connect/credentials.ts";
 import { EXIT } from "../exit_code.ts";
-import { CommandFailure, isInDoubt, reasonOf } from "../failures.ts";
+import { CommandFailure, hasUnknownOutcome, reasonOf } from "../failures.ts";
 import { printable, shortened } from "../terminal/printable.ts";
 import { type CallLimits, hasStatus } from "./calls.ts";
 
@@ -124,6 +124,6 @@ export function commandFailureOf(error: unknown, what = ""): unknown {
  * status as one that never connected, so only `ECONNREFUSED` in the message rules that out.
  */
 function mayBeApplied(error: unknown): boolean {
-  return isInDoubt(error) || hasStatus(error, "internal") ||
+  return hasUnknownOutcome(error) || hasStatus(error, "internal") ||
     (hasStatus(error, "unavailable") && !reasonOf(error).includes("ECONNREFUSED"));
 }

@@ -4,13 +4,13 @@
 import { UsageError } from "../failures.ts";
 import { parseSwitch } from "./arguments.ts";
 import { COMMON_FLAGS } from "./common_flags.ts";
-import { type Habit, HABITS, PREFIX_ONLY, SHORT_FLAGS } from "./etcdctl_habits.ts";
+import { type Habit, HABITS, RANGE_DELETION_ADVICE, SHORT_FLAGS } from "./etcdctl_habits.ts";
 
 /**
  * The commands whose lines are never translated, because a flag such as `--cert` would be meant for
  * a server rather than for the client.
  */
-const WITHOUT_HABITS: readonly string[] = ["serve", "cluster", "proxy", "import"];
+const UNTRANSLATED_COMMANDS: readonly string[] = ["serve", "cluster", "proxy", "import"];
 
 /**
  * Returns the raftkv form of an etcdctl command line; null if no translation rule applies.
@@ -20,15 +20,15 @@ const WITHOUT_HABITS: readonly string[] = ["serve", "cluster", "proxy", "import"
 export function fromEtcdctl(args: readonly string[]): readonly string[] | null {
   const end = args.includes("--") ? args.indexOf("--") : args.length;
   const given = tokensOf(args.slice(0, end));
-  if (WITHOUT_HABITS.includes(wordsOf(given)[0] ?? "")) return null;
-  const tokens = HABITS.reduce(applied, given);
+  if (UNTRANSLATED_COMMANDS.includes(wordsOf(given)[0] ?? "")) return null;
+  const tokens = HABITS.reduce(applyHabit, given);
   if (tokens.length === given.length && tokens.every((token, at) => token === given[at])) {
     return null;
   }
   const [command, ...positionals] = [...wordsOf(tokens), ...args.slice(end + 1)];
   if (command === "del" && positionals.length > 1) {
     // We would delete the end of the range, which etcdctl keeps.
-    throw new UsageError(`Unsupported range of etcdctl: ${PREFIX_ONLY}`);
+    throw new UsageError(`Unsupported range of etcdctl: ${RANGE_DELETION_ADVICE}`);
   }
   // etcdctl takes any flag before the command.
   const first = tokens.find((token) => token.flag === undefined);
@@ -88,7 +88,7 @@ function wordsOf(tokens: readonly Token[]): readonly string[] {
 }
 
 /** Applies one translation rule, and returns the resulting tokens. */
-function applied(tokens: readonly Token[], habit: Habit): readonly Token[] {
+function applyHabit(tokens: readonly Token[], habit: Habit): readonly Token[] {
   const typed = partsOf(habit.typed);
   const words = wordsOf(tokens);
   const path = typed.commands.find((each) => each.every((word, at) => word === words[at]));

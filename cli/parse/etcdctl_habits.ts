@@ -21,7 +21,7 @@ const ENDPOINTS = "name the nodes with --endpoints or RAFTKV_ENDPOINTS";
 const SORTED = "raftkv list sorts by ascending keys; sort the lines of raftkv list --json with jq";
 
 /** The advice for a user who tries to delete a range of keys, as etcdctl can. */
-export const PREFIX_ONLY =
+export const RANGE_DELETION_ADVICE =
   "raftkv del --prefix PREFIX deletes many keys; for any other range, point " +
   "etcdctl at these nodes";
 
@@ -91,8 +91,8 @@ export const HABITS: readonly Habit[] = [
     answer: "name the lease with --lease ID; raftkv get KEY --json shows it",
   },
   { typed: "put --ignore-value", answer: "give the value again: raftkv put KEY VALUE --lease ID" },
-  { typed: "del --from-key", answer: PREFIX_ONLY },
-  { typed: "del --range", answer: PREFIX_ONLY },
+  { typed: "del --from-key", answer: RANGE_DELETION_ADVICE },
+  { typed: "del --range", answer: RANGE_DELETION_ADVICE },
   { typed: "txn --interactive", answer: "raftkv txn FILE takes a transaction as JSON" },
 
   { typed: "watch --rev=*", means: "--from=*" },

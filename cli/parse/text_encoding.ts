@@ -62,7 +62,7 @@ const LINE_FEED = 10;
 
 /** Returns the offset of the first byte that is not valid UTF-8, found by binary search. */
 function firstWrongByte(bytes: Uint8Array): number {
-  const isSound = (length: number, stream: boolean) => {
+  const isValidUtf8 = (length: number, stream: boolean) => {
     try {
       new TextDecoder("utf-8", { fatal: true }).decode(bytes.subarray(0, length), { stream });
       return true;
@@ -70,16 +70,16 @@ function firstWrongByte(bytes: Uint8Array): number {
       return false;
     }
   };
-  let sound = 0;
+  let valid = 0;
   let wrong = bytes.length + 1;
-  while (wrong - sound > 1) {
-    const middle = Math.floor((sound + wrong) / 2);
-    if (isSound(middle, true)) sound = middle;
+  while (wrong - valid > 1) {
+    const middle = Math.floor((valid + wrong) / 2);
+    if (isValidUtf8(middle, true)) valid = middle;
     else wrong = middle;
   }
   // The valid part may end in the middle of a character, so go back to its start.
-  while (!isSound(sound, false)) sound -= 1;
-  return sound;
+  while (!isValidUtf8(valid, false)) valid -= 1;
+  return valid;
 }
 
 const strictDecoder = new TextDecoder("utf-8", { fatal: true });

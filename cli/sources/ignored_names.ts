@@ -2,13 +2,13 @@
 // happens to have the fields `key` and `value`.
 
 import { printableJson } from "@raftkv/core/api/printable";
-import type { Fields, Writer } from "./json_pairs.ts";
+import type { Exporter, Fields } from "./json_pairs.ts";
 
 /** The export format in which a JSON object is read. */
-export type Reading = Writer | "etcd-response";
+export type ExportFormat = Exporter | "etcd-response";
 
 /** The field names that each export format has. */
-const EXPORTED: Readonly<Record<Reading, RegExp>> = {
+const EXPORTED: Readonly<Record<ExportFormat, RegExp>> = {
   "raftkv": /^(?:key|value|encoding|lease)$/,
   "etcd": /^(?:key|value|create_revision|mod_revision|version|lease)$/,
   "etcd-response": /^(?:header|kvs|more|count)$/,
@@ -26,7 +26,7 @@ const NAME_LENGTH_MAX = 40;
  * Returns a warning if an object has fields that its export format lacks, and that the import
  * therefore ignores.
  */
-export function ignoredNamesWarning(fields: Fields, reading: Reading): string | undefined {
+export function ignoredNamesWarning(fields: Fields, reading: ExportFormat): string | undefined {
   const hasRevisions = reading === "raftkv" && fields.has("modRevision");
   const ignored = [...fields.keys()].filter((name) =>
     !EXPORTED[reading].test(name) && !(hasRevisions && REVISIONS.test(name))

@@ -6,7 +6,7 @@ import { decodeText, utf16Of } from "../parse/text_encoding.ts";
 import { LINE_BYTES_MAX, readLines } from "./lines.ts";
 import { isLikeJson, type ReadText, readText } from "./formats.ts";
 import { ignoredNamesWarning } from "./ignored_names.ts";
-import { fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
+import { type Exporter, exporterOf, fieldsOf, pairOf } from "./json_pairs.ts";
 import { BadLine } from "../failures.ts";
 import { BadPair, type Format, isYamlName, type Pair, type Pairs, textValue } from "./pair.ts";
 import { withPasteHints } from "./pasted_text.ts";
@@ -88,7 +88,10 @@ export async function openInput(
   const read = format === undefined && isYamlName(path)
     ? await readYamlFile(bytes)
     : await readWhole(bytes, format ?? (isProperties ? "properties" : undefined), bytesPerPair);
-  const pairs = read.pairs.map((pair, index) => ({ pair: under(prefix, pair), place: index + 1 }));
+  const pairs = read.pairs.map((pair, index) => ({
+    pair: withPrefix(prefix, pair),
+    place: index + 1,
+  }));
   return { ...read, pairs, end: pairs.length };
 }
 
@@ -130,25 +133,25 @@ async function readYamlFile(bytes: Uint8Array): Promise<ReadText> {
   }
 }
 
-function under(prefix: string, pair: Pair): Pair {
+function withPrefix(prefix: string, pair: Pair): Pair {
   // An empty key stays an error.
   return prefix === "" || pair.key === "" ? pair : { ...pair, key: prefix + pair.key };
 }
 
 async function* pairsIn(
   chunks: AsyncIterable<Uint8Array>,
-  { writer, prefix, skip }: { writer: Writer; prefix: string; skip: number },
+  { writer, prefix, skip }: { writer: Exporter; prefix: string; skip: number },
 ): AsyncGenerator<PlacedPair> {
   let read = 0;
   for await (const { text, number: line, endBytes } of readLines(chunks)) {
     const pair = read++ < skip
       ? { key: "", value: textValue(""), line }
       : pairOfLine(text, { writer, line });
-    yield { pair: under(prefix, pair), place: endBytes };
+    yield { pair: withPrefix(prefix, pair), place: endBytes };
   }
 }
 
-function pairOfLine(text: string, { writer, line }: { writer: Writer; line: number }): Pair {
+function pairOfLine(text: string, { writer, line }: { writer: Exporter; line: number }): Pair {
   try {
     return pairOf(fieldsOf(text, line), { writer, line });
   } catch (error) {
@@ -158,7 +161,7 @@ function pairOfLine(text: string, { writer, line }: { writer: Writer; line: numb
 
 /** The format of an input with one JSON object per line, as detected from its first line. */
 interface Lines extends Pick<Pairs, "warning"> {
-  readonly writer: Writer;
+  readonly writer: Exporter;
 }
 
 /** Detects an input with one object a line; null for any other input. */
@@ -168,7 +171,7 @@ function detectLines(head: Uint8Array, format: Format | undefined): Lines | null
   try {
     const fields = fieldsOf(line, 1);
     if (!fields.has("key") && !fields.has("Key")) return null;
-    const writer = format ?? writerOf(fields);
+    const writer = format ?? exporterOf(fields);
     if (writer !== "raftkv" && writer !== "etcd" && writer !== "consul") return null;
     const warning = format === undefined ? ignoredNamesWarning(fields, writer) : undefined;
     return { writer, warning };

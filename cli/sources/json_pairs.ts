@@ -8,7 +8,7 @@ import { BadLine } from "../failures.ts";
 import { bytesValue, type Pair } from "./pair.ts";
 
 /** The program that exported a JSON object with a key and a value. */
-export type Writer = "raftkv" | "etcd" | "consul";
+export type Exporter = "raftkv" | "etcd" | "consul";
 
 /** The JSON texts of an object's members, by their names. */
 export type Fields = ReadonlyMap<string, string>;
@@ -43,7 +43,7 @@ const FLAGS = /^(?:"?\d+(?:\.0*)?"?|null)$/;
  * Detects which program exported an object, by its fields. Only Consul writes `flags` next to a key
  * and a base64 value.
  */
-export function writerOf(fields: Fields): Writer {
+export function exporterOf(fields: Fields): Exporter {
   const isEtcd = fields.has("create_revision") && fields.has("mod_revision");
   if (isEtcd && bytesIn(fields.get("key")) !== null) return "etcd";
   const value = consulField(fields, "value");
@@ -60,11 +60,11 @@ export function writerOf(fields: Fields): Writer {
  */
 export function pairOf(
   fields: Fields,
-  { writer, line }: { readonly writer: Writer; readonly line: number },
+  { writer, line }: { readonly writer: Exporter; readonly line: number },
 ): Pair {
   switch (writer) {
     case "raftkv":
-      return ownPair(fields, line);
+      return raftkvPairOf(fields, line);
     case "etcd": {
       const key = bytesIn(fields.get("key"));
       // etcd omits an empty value.
@@ -87,22 +87,26 @@ export function pairOf(
   }
 }
 
-const NAMES = "if the names are the keys, add --format json";
+const FORMAT_JSON_HINT = "if the names are the keys, add --format json";
 
 /** Matches the keys of the holders and waiters of locks and elections. */
 const CLAIM = /^raftkv\/(?:locks|elections)\//;
 
-function ownPair(fields: Fields, line: number): Pair {
+function raftkvPairOf(fields: Fields, line: number): Pair {
   const key = textIn(fields.get("key"));
   const value = fields.get("value");
   const encoding = fields.get("encoding");
-  if (key === null) throw new BadLine(line, `The field "key" is missing or not a string; ${NAMES}`);
-  if (value === undefined) throw new BadLine(line, `The field "value" is missing; ${NAMES}`);
+  if (key === null) {
+    throw new BadLine(line, `The field "key" is missing or not a string; ${FORMAT_JSON_HINT}`);
+  }
+  if (value === undefined) {
+    throw new BadLine(line, `The field "value" is missing; ${FORMAT_JSON_HINT}`);
+  }
   if (encoding !== undefined && encoding !== '"base64"') {
-    throw new BadLine(line, `The field "encoding" is not "base64"; ${NAMES}`);
+    throw new BadLine(line, `The field "encoding" is not "base64"; ${FORMAT_JSON_HINT}`);
   }
   if (encoding !== undefined && bytesIn(value) === null) {
-    throw new BadLine(line, `The field "value" is not valid base64; ${NAMES}`);
+    throw new BadLine(line, `The field "value" is not valid base64; ${FORMAT_JSON_HINT}`);
   }
   const isLeased = fields.has("lease") || CLAIM.test(key);
   return { key, value: new RawValue(value, encoding && "base64"), line, isLeased };

@@ -5,14 +5,14 @@ import { RawValue } from "@raftkv/client";
 import { checkJson } from "../parse/json_check.ts";
 import { endOfValue, jsonParts, skipSpace } from "@raftkv/core/api/json-scanner";
 import { ignoredNamesWarning } from "./ignored_names.ts";
-import { type Fields, fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
+import { type Exporter, exporterOf, type Fields, fieldsOf, pairOf } from "./json_pairs.ts";
 import { BadLine } from "../failures.ts";
 import { LineCounter, type Pair, type Pairs } from "./pair.ts";
 
 /** The pairs of a JSON text. */
 export interface JsonPairs extends Pairs {
   /** `json` if the names of one object are the keys. */
-  readonly format: Writer | "json";
+  readonly format: Exporter | "json";
 }
 
 interface Item {
@@ -32,7 +32,7 @@ export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs 
   if (first === undefined) return { format: format ?? "raftkv", pairs: [] };
   if (texts.length === 1 && first.json.startsWith("{")) {
     const fields = fieldsOf(first.json, first.line);
-    if (format === "json" || (format === undefined && areNames(fields))) {
+    if (format === "json" || (format === undefined && hasKeysAsFieldNames(fields))) {
       return { format: "json", pairs: namedPairs(first) };
     }
   }
@@ -41,7 +41,7 @@ export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs 
     throw new BadLine(line, "The file does not hold one object, whose names are the keys");
   }
   const items = texts.flatMap(itemsOf);
-  const writer = format ?? writerOfAll(items, first);
+  const writer = format ?? exporterOfAll(items, first);
   const pairs = items.map(({ json, line }) => pairOf(fieldsOf(json, line), { writer, line }));
   const isPartial = writer === "etcd" && hasMore(texts.at(-1)!);
   const isGuessed = format === undefined && texts.length === 1 && first.json.startsWith("{");
@@ -49,7 +49,7 @@ export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs 
   return { format: writer, pairs, warning: isPartial ? PARTIAL : ignored };
 }
 
-function warningOf({ json, line }: Item, writer: Writer): string | undefined {
+function warningOf({ json, line }: Item, writer: Exporter): string | undefined {
   const fields = fieldsOf(json, line);
   return ignoredNamesWarning(fields, isEtcdResponse(fields) ? "etcd-response" : writer);
 }
@@ -64,7 +64,7 @@ function hasMore({ json }: Item): boolean {
  * Whether the field names of an object should become the keys. An object with a `key` or `value`
  * field is more likely an exported pair, even if it is malformed.
  */
-function areNames(fields: Fields): boolean {
+function hasKeysAsFieldNames(fields: Fields): boolean {
   return !["key", "Key", "value"].some((name) => fields.has(name)) && !isEtcdResponse(fields);
 }
 
@@ -81,8 +81,8 @@ function namedPairs({ json, line }: Item): readonly Pair[] {
   }));
 }
 
-function writerOfAll([first]: readonly Item[], { json }: Item): Writer {
-  if (first !== undefined) return writerOf(fieldsOf(first.json, first.line));
+function exporterOfAll([first]: readonly Item[], { json }: Item): Exporter {
+  if (first !== undefined) return exporterOf(fieldsOf(first.json, first.line));
   return json.startsWith("{") ? "etcd" : "raftkv";
 }
 

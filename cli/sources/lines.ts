@@ -29,19 +29,19 @@ const LINE_FEED = 10;
 export async function* readLines(stream: AsyncIterable<Uint8Array>): AsyncGenerator<NumberedLine> {
   let number = 0;
   let endBytes = 0;
-  let pieces: Uint8Array[] = [];
+  let fragments: Uint8Array[] = [];
   let length = 0;
   const cut = (): NumberedLine | null => {
     number += 1;
-    const text = decodeLine(pieces, number);
-    pieces = [];
+    const text = decodeLine(fragments, number);
+    fragments = [];
     length = 0;
     return text.trim() === "" ? null : { number, text, endBytes };
   };
-  const take = (piece: Uint8Array) => {
-    pieces.push(piece);
-    length += piece.length;
-    endBytes += piece.length;
+  const take = (fragment: Uint8Array) => {
+    fragments.push(fragment);
+    length += fragment.length;
+    endBytes += fragment.length;
     if (length > LINE_BYTES_MAX) {
       throw new BadLine(number + 1, `The line is longer than ${LINE_BYTES_MAX} bytes`);
     }

@@ -75,7 +75,7 @@ class Converter {
    * The number of characters that the expansion of aliases may still add. It is limited because
    * nested aliases grow exponentially.
    */
-  #aliasRoom = 4 * LENGTH_MAX;
+  #aliasCharactersLeft = 4 * LENGTH_MAX;
 
   constructor(yaml: YamlText) {
     this.#yaml = yaml;
@@ -86,8 +86,8 @@ class Converter {
     if (isAlias(node)) {
       const target = this.#anchors.get(node.source) ??
         this.#refuse(node, "The alias has no anchor; put a text that begins with * in quotes");
-      this.#aliasRoom -= target.json.length;
-      return this.#aliasRoom < 0
+      this.#aliasCharactersLeft -= target.json.length;
+      return this.#aliasCharactersLeft < 0
         ? this.#refuse(node, "The aliases expand to too much data")
         : target;
     }

@@ -1,7 +1,7 @@
 // Asks the user before a command does something risky.
 
 import type { Invocation } from "../command.ts";
-import { clauseOf, CommandFailure, UsageError } from "../failures.ts";
+import { CommandFailure, reasonWithoutFullStop, UsageError } from "../failures.ts";
 
 /** A confirmation prompt before a change. */
 export interface Question {
@@ -31,7 +31,7 @@ export async function confirm(invocation: Invocation<"yes">, question: Question)
   try {
     await output.streams.strict.stderr.write(`${explanation}\n\nType ${word} to continue: `);
   } catch (error) {
-    const message = `Cannot ask for confirmation: ${clauseOf(error)}`;
+    const message = `Cannot ask for confirmation: ${reasonWithoutFullStop(error)}`;
     throw new CommandFailure(message, { code: "not_agreed" });
   }
   const stopped = new Promise<string>((resolve) => {

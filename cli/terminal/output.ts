@@ -4,10 +4,10 @@ import { KvError, RawValue } from "@raftkv/client";
 import { FAILURES } from "@raftkv/core/api";
 import { printableJson, printableJsonText } from "@raftkv/core/api/printable";
 import {
-  clauseOf,
   CommandFailure,
-  isInDoubt,
+  hasUnknownOutcome,
   reasonOf,
+  reasonWithoutFullStop,
   saysRefused,
   UsageError,
 } from "../failures.ts";
@@ -61,7 +61,9 @@ export class Output {
       await this.write(prefix + (this.isJson ? responseJson(json) : text));
     } catch (error) {
       if (this.streams.job !== "change") throw error;
-      const message = `Cannot write the result: ${clauseOf(error)}; a change may have been made`;
+      const message = `Cannot write the result: ${
+        reasonWithoutFullStop(error)
+      }; a change may have been made`;
       throw new CommandFailure(message, { code: "failed", exitCode: EXIT.unknown });
     }
   }
@@ -165,13 +167,13 @@ function reportOf(error: unknown): Report {
   if (error instanceof KvError) return reportOfRequest(error);
   if (error instanceof UsageError) return { ...certain, code: "usage", exitCode: EXIT.usage };
   if (error instanceof CommandFailure) {
-    const outcome = isInDoubt(error) ? "unknown" : "not_applied";
+    const outcome = hasUnknownOutcome(error) ? "unknown" : "not_applied";
     return { ...certain, outcome, code: error.code, exitCode: error.exitCode };
   }
   if (error instanceof Error && error.name === "LostLogError") {
     return { ...certain, code: "lost", exitCode: EXIT.lost };
   }
-  if (error instanceof Error && DAMAGE.has(error.name)) {
+  if (error instanceof Error && CORRUPTION_ERRORS.has(error.name)) {
     return { ...certain, code: "damaged", exitCode: EXIT.damaged };
   }
   return { ...certain, code: "failed", exitCode: EXIT.failed };
@@ -181,7 +183,7 @@ function reportOf(error: unknown): Report {
  * The errors for corrupt files. They are matched by name, because most commands never load their
  * classes.
  */
-const DAMAGE: ReadonlySet<string> = new Set([
+const CORRUPTION_ERRORS: ReadonlySet<string> = new Set([
   "BackupDamagedError",
   "CorruptLogError",
   "DecodeError",

@@ -2,7 +2,7 @@
 
 import type { Client } from "@raftkv/client";
 import { EXIT } from "../exit_code.ts";
-import { clauseOf, CommandFailure } from "../failures.ts";
+import { CommandFailure, reasonWithoutFullStop } from "../failures.ts";
 import type { Output } from "./output.ts";
 
 /**
@@ -19,10 +19,12 @@ export async function showToken(
   try {
     await output.secret({ json: created, text: token });
   } catch (error) {
-    const problem = `Cannot write the token ${name}: ${clauseOf(error)}`;
+    const problem = `Cannot write the token ${name}: ${reasonWithoutFullStop(error)}`;
     await client.auth.revokeToken(name).catch((failure) => {
       throw new CommandFailure(
-        `${problem}; run raftkv token revoke ${name}, which has failed here: ${clauseOf(failure)}`,
+        `${problem}; run raftkv token revoke ${name}, which has failed here: ${
+          reasonWithoutFullStop(failure)
+        }`,
         { code: "token_not_shown", exitCode: EXIT.unknown },
       );
     });

@@ -39,12 +39,12 @@ export class Streams {
   constructor(context: CliContext) {
     this.strict = context;
     this.context = withSinks(context, {
-      stdout: catching(context.stdout, (error) => {
+      stdout: withFailureHandler(context.stdout, (error) => {
         if (this.job === "print" || !(error instanceof OutputClosed)) throw error;
         this.hasLostReader = true;
       }),
       // There is no place left to report this failure, and the exit code still tells the outcome.
-      stderr: catching(context.stderr, () => {}),
+      stderr: withFailureHandler(context.stderr, () => {}),
     });
   }
 }
@@ -53,7 +53,7 @@ export class Streams {
  * Wraps a sink so that write errors go to `onFailure`. It still tries later writes, because a named
  * pipe may get a new reader.
  */
-function catching(sink: Sink, onFailure: (error: unknown) => void): Sink {
+function withFailureHandler(sink: Sink, onFailure: (error: unknown) => void): Sink {
   return {
     isTerminal: sink.isTerminal,
     keepsTime: sink.keepsTime ?? false,

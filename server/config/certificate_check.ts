@@ -50,12 +50,12 @@ export class CertificateChain {
    * certificate is malformed.
    */
   readonly #path: readonly Certificate[];
-  readonly #ofPeers: Trust;
+  readonly #peerTrust: Trust;
   /**
    * What clients are assumed to trust: the top of the node's own chain. `--tls-ca` would not do,
    * because a single node may have one CA for itself and another for its clients.
    */
-  readonly #ofClients: Trust;
+  readonly #clientTrust: Trust;
 
   /**
    * Builds the chain of the first certificate in `cert`, looking for its issuers in `cert` and
@@ -71,8 +71,8 @@ export class CertificateChain {
     const current = candidates.filter((each) => isCurrent(each, nowMs));
     const path = leaf === null ? [] : pathToRoot(leaf, current) ?? followIssuers(leaf, candidates);
     this.#path = path;
-    this.#ofPeers = new Trust(ca);
-    this.#ofClients = new Trust(path.slice(-1));
+    this.#peerTrust = new Trust(ca);
+    this.#clientTrust = new Trust(path.slice(-1));
   }
 
   /** The certificate that expires first; null if the node's own is malformed. */
@@ -94,7 +94,7 @@ export class CertificateChain {
 
   /** Returns the reason why others would refuse the chain, or null. */
   faultFor({ isServer, isClient, url }: CertificateUse, nowMs: number): string | null {
-    const trust = isClient ? this.#ofPeers : this.#ofClients;
+    const trust = isClient ? this.#peerTrust : this.#clientTrust;
     const faultAs = (role: Role, chain: readonly Uint8Array[]) => {
       const verdict = trust.judge({ chain: () => chain, role }, nowMs);
       return verdict.kind === "refused" ? verdict.reason : null;

@@ -20,33 +20,33 @@ const BASE_BYTES = 256 * MIB;
  * The memory that a store needs, as a multiple of its size: once each for the store, a snapshot
  * being installed, garbage, and the log.
  */
-const MEMORY_TIMES = 4;
+const STORE_COPIES = 4;
 
 /**
  * The extra copies of the store that backups can keep in memory: two for slow downloads
  * (../flow/pins.ts), and one for a scheduled backup.
  */
-const BACKUP_TIMES = 3;
+const BACKUP_COPIES = 3;
 
 /**
- * The counterparts of `BASE_BYTES` and (below) `MEMORY_TIMES` for V8's heap, which does not hold
+ * The counterparts of `BASE_BYTES` and (below) `STORE_COPIES` for V8's heap, which does not hold
  * the log. The heap limit includes the young generation.
  */
 const HEAP_BASE_BYTES = 128 * MIB;
-const HEAP_TIMES = 3;
+const HEAP_STORE_COPIES = 3;
 
 /**
  * The memory that a large request needs, as a multiple of its size. It is copied as bytes, text,
  * value, command, message and log record, and these leave garbage.
  */
-const ALLOWANCE_TIMES = 8;
+const REQUEST_COPIES = 8;
 
 /** The buffers that V8 lets pile up before it collects them. */
 const GARBAGE_BYTES = 64 * MIB;
 
 /** Large requests may use a third of the memory that the node has beyond this size. */
 const MEMORY_BYTES_MIN = 512 * MIB;
-const MEMORY_PER_ALLOWANCE = 3 * ALLOWANCE_TIMES;
+const MEMORY_PER_ALLOWANCE = 3 * REQUEST_COPIES;
 
 /**
  * With a store up to this size, the runtime and a burst of requests fit in `SMALL_BASE_BYTES`,
@@ -73,10 +73,10 @@ export function allowanceWithin(memoryBytes: number): number {
  */
 export function quotaWithin({ memoryBytes, heapBytes }: MemoryLimits): number {
   const storeBytes = Math.max(
-    (memoryBytes - residentBytesMaxOf(0, allowanceWithin(memoryBytes))) / MEMORY_TIMES,
-    Math.min((memoryBytes - SMALL_BASE_BYTES) / MEMORY_TIMES, SMALL_STORE_BYTES_MAX),
+    (memoryBytes - residentBytesMaxOf(0, allowanceWithin(memoryBytes))) / STORE_COPIES,
+    Math.min((memoryBytes - SMALL_BASE_BYTES) / STORE_COPIES, SMALL_STORE_BYTES_MAX),
   );
-  const bytes = Math.min(storeBytes, (heapBytes - HEAP_BASE_BYTES) / HEAP_TIMES);
+  const bytes = Math.min(storeBytes, (heapBytes - HEAP_BASE_BYTES) / HEAP_STORE_COPIES);
   return Math.max(QUOTA_BYTES_MIN, Math.floor(bytes / MIB) * MIB);
 }
 
@@ -92,8 +92,8 @@ export function residentBytesMaxOf(
   allowanceBytes = 0,
   { hasBackups = false }: { readonly hasBackups?: boolean } = {},
 ): number {
-  const burstBytes = allowanceBytes === 0 ? 0 : GARBAGE_BYTES + ALLOWANCE_TIMES * allowanceBytes;
-  return BASE_BYTES + (MEMORY_TIMES + (hasBackups ? BACKUP_TIMES : 0)) * storeBytes + burstBytes;
+  const burstBytes = allowanceBytes === 0 ? 0 : GARBAGE_BYTES + REQUEST_COPIES * allowanceBytes;
+  return BASE_BYTES + (STORE_COPIES + (hasBackups ? BACKUP_COPIES : 0)) * storeBytes + burstBytes;
 }
 
 /** The upper limit of {@linkcode allowanceWithin}, however much memory a node has. */

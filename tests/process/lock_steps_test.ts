@@ -2,7 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import type { Kv } from "@raftkv/client";
-import { sendIfSame } from "../../cli/child/descendants.ts";
+import { signalIfSameProcess } from "../../cli/child/descendants.ts";
 import { liveProcesses, nowTicks, processFile, processStat } from "../../cli/process_table.ts";
 import { withNode } from "../cli/in_process_node.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
@@ -40,10 +40,10 @@ function withScript(
     const command = new Program(Deno.execPath(), args, options);
     await using cleanUp = new AsyncDisposableStack();
     cleanUp.defer(async () => void await command.ended);
-    cleanUp.defer(() => sessionOf(command).forEach((each) => sendIfSame(each, "SIGKILL")));
+    cleanUp.defer(() => sessionOf(command).forEach((each) => signalIfSameProcess(each, "SIGKILL")));
     const [, pid] = await until("the step", () => /ready (\d+)\n/.exec(command.stdout));
     const step = processStat(Number(pid))!;
-    cleanUp.defer(() => sendIfSame(step, "SIGKILL"));
+    cleanUp.defer(() => signalIfSameProcess(step, "SIGKILL"));
     await until("the witness's traps", () => sessionOf(command).some(isReadyWitness));
     const readyTicks = nowTicks();
     await until("steps that are older than a signal", () => nowTicks() > readyTicks + 6);
@@ -337,11 +337,11 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] sendIfSame does not signal a process that has the same PID but a different start time",
+  "[system] signalIfSameProcess does not signal a process that has the same PID but a different start time",
   NEEDS,
   async () => {
     await using other = new Program("cat", []);
-    sendIfSame({ ...processStat(other.pid)!, startTicks: 0 }, "SIGKILL");
+    signalIfSameProcess({ ...processStat(other.pid)!, startTicks: 0 }, "SIGKILL");
     await other.input("");
     assertEquals((await other.ended).code, 0);
   },

@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { dirname, join } from "node:path";
-import { newMark, sendIfSame } from "../../cli/child/descendants.ts";
+import { newMarkerVariable, signalIfSameProcess } from "../../cli/child/descendants.ts";
 import { liveProcesses, processFile, type ProcessStat } from "../../cli/process_table.ts";
 import { runOrThrow } from "../../tools/run.ts";
 import { Program, type ProgramOptions } from "../support/harness/program.ts";
@@ -17,7 +17,7 @@ export class ConsoleProgram extends Program {
   readonly #mark: string;
 
   constructor(wine: string, args: readonly string[], options: ProgramOptions) {
-    const mark = newMark();
+    const mark = newMarkerVariable();
     super(wine, args, { ...options, env: { ...options.env, [mark]: "1" } });
     this.#mark = mark;
   }
@@ -48,7 +48,7 @@ export class ConsoleProgram extends Program {
 
   /** Sends SIGINT to every process, which Wine turns into Ctrl-C. */
   pressCtrlC(): void {
-    for (const each of this.processes()) sendIfSame(each, "SIGINT");
+    for (const each of this.processes()) signalIfSameProcess(each, "SIGINT");
   }
 
   /** Kills every process. They are suspended first, so that none reacts to the end of another. */
@@ -56,8 +56,8 @@ export class ConsoleProgram extends Program {
     // A process that is just starting shows up later.
     await until("the kill", () => {
       const processes = this.processes();
-      for (const each of processes) sendIfSame(each, "SIGSTOP");
-      for (const each of processes) sendIfSame(each, "SIGKILL");
+      for (const each of processes) signalIfSameProcess(each, "SIGSTOP");
+      for (const each of processes) signalIfSameProcess(each, "SIGKILL");
       return this.hasEnded && processes.length === 0;
     });
   }

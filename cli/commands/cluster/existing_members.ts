@@ -30,23 +30,25 @@ export async function fitToMembers(
     );
   }
   const added = planned.filter((id) => !existing.includes(id));
-  const witness = nodes.find(({ id }) => existing.includes(id));
-  if (added.length === 0 || witness === undefined) return plan;
-  const configurations = await Array.fromAsync(configurationsIn(witness.dataDir));
+  const existingNode = nodes.find(({ id }) => existing.includes(id));
+  if (added.length === 0 || existingNode === undefined) return plan;
+  const configurations = await Array.fromAsync(configurationsIn(existingNode.dataDir));
   const known = new Set<string>(
     configurations.flatMap(({ members }) => members.map(({ id }) => nameOf(id))),
   );
-  const strangers = added.filter((id) => !known.has(id));
-  if (known.size === 0 || strangers.length === 0) return plan;
+  const nonMembers = added.filter((id) => !known.has(id));
+  if (known.size === 0 || nonMembers.length === 0) return plan;
   if (flags.get("nodes") === undefined) {
     await output.note(
-      `not starting ${strangers.join(", ")}: the cluster in ${dataDir} has no such member; ` +
+      `not starting ${nonMembers.join(", ")}: the cluster in ${dataDir} has no such member; ` +
         "add nodes with raftkv serve --join",
     );
-    return { ...plan, nodes: nodes.filter(({ id }) => !strangers.includes(id)) };
+    return { ...plan, nodes: nodes.filter(({ id }) => !nonMembers.includes(id)) };
   }
   throw new UsageError(
-    `Cannot start ${strangers.join(", ")}: ${dataDir} holds a cluster of ${existing.join(", ")}; ` +
+    `Cannot start ${nonMembers.join(", ")}: ${dataDir} holds a cluster of ${
+      existing.join(", ")
+    }; ` +
       "choose another --data, or start that cluster and add nodes with raftkv serve --join",
   );
 }

@@ -37,7 +37,7 @@ export class FirstLeader implements AsyncDisposable {
   /** By node id, why the node has exited for good, or why others will reject its credentials. */
   readonly #faults = new Map<string, string>();
   /** The reasons why members cannot be reached, by id. */
-  readonly #unreached = new Map<string, string>();
+  readonly #unreachable = new Map<string, string>();
 
   constructor(nodes: readonly PlannedNode[], after: After) {
     this.#nodes = nodes;
@@ -54,8 +54,8 @@ export class FirstLeader implements AsyncDisposable {
     const { node, report } = event;
     if (report.event === "started") this.#running.add(node);
     if (report.event === "faulty_credentials") this.#faults.set(node, report.reason);
-    if (report.event === "peer_down") this.#unreached.set(report.peer, report.reason);
-    if (report.event === "peer_up") this.#unreached.delete(report.peer);
+    if (report.event === "peer_down") this.#unreachable.set(report.peer, report.reason);
+    if (report.event === "peer_up") this.#unreachable.delete(report.peer);
     if (report.event === "leader_elected") {
       const url = this.#nodes.find(({ id }) => id === nameOf(report.leader))?.url;
       this.#logged.resolve({ id: report.leader, url, term: report.term });
@@ -97,10 +97,10 @@ export class FirstLeader implements AsyncDisposable {
   }
 
   #failure(): CommandFailure {
-    const obstacles = new Map([...this.#unreached, ...this.#faults]);
+    const problems = new Map([...this.#unreachable, ...this.#faults]);
     const message = [
       `No leader was elected within ${describeSeconds(LEADER_MS_MAX)}`,
-      ...Array.from(obstacles, ([id, reason]) => `${id}: ${reason}`),
+      ...Array.from(problems, ([id, reason]) => `${id}: ${reason}`),
     ].join("; ");
     return new CommandFailure(message, { code: "no_leader" });
   }

@@ -52,7 +52,7 @@ export class ClusterPrinter {
   #describe(event: ClusterEvent): string | null {
     switch (event.kind) {
       case "report":
-        if (!this.#isNew(event.node, event.report)) return null;
+        if (!this.#isWorthPrinting(event.node, event.report)) return null;
         return event.report.event === "leader_elected"
           ? `leads in term ${event.report.term}`
           : describeReport(event.report, event.node);
@@ -73,7 +73,7 @@ export class ClusterPrinter {
    * Whether text output shows a report. An election is shown only from the winner, and the loss of
    * a leader only once.
    */
-  #isNew(node: string, report: NodeReport): boolean {
+  #isWorthPrinting(node: string, report: NodeReport): boolean {
     switch (report.event) {
       case "leader_elected":
         return nameOf(report.leader) === node;

@@ -1,6 +1,6 @@
 // Starts the nodes of a local cluster, restarts those that crash, and stops them all.
 
-import { BEYOND_RESTART, EXIT } from "../../exit_code.ts";
+import { EXIT, PERMANENT_EXIT_CODES } from "../../exit_code.ts";
 import type { ExitStatus, NodeProcess, SpawnNode } from "./child.ts";
 import { type NodeReport, parseReport } from "./node_report.ts";
 import type { PlannedNode } from "./plan.ts";
@@ -46,7 +46,7 @@ const BACKOFF_RESET_MS = 30_000;
 /** The time that a node has to transfer its leadership and close its files. */
 const STOP_MS_MAX = 10_000;
 
-interface Slot {
+interface SupervisedNode {
   readonly node: PlannedNode;
   process: NodeProcess | null;
   /**
@@ -57,7 +57,7 @@ interface Slot {
   /** The exit code with which the node was left down for good; null until then. */
   finalCode: number | null;
   /** The number of crashes since the node last ran for `BACKOFF_RESET_MS`. */
-  deaths: number;
+  crashes: number;
   /** The cause of the node's last failure, as the node reported it. */
   reason: string | null;
   /** Cancels the pending timer, which either restarts the node or resets its restart delay. */
@@ -76,7 +76,7 @@ export class Supervisor {
   /** Rejects with {@linkcode ClusterFailed} if the cluster cannot run; never resolves. */
   readonly failed: Promise<never>;
   readonly #options: SupervisorOptions;
-  readonly #slots: readonly Slot[];
+  readonly #slots: readonly SupervisedNode[];
   #isStopping = false;
   #fail: (error: ClusterFailed) => void = () => {};
   #haveServed: () => void = () => {};
@@ -88,7 +88,7 @@ export class Supervisor {
       process: null,
       hasServed: false,
       finalCode: null,
-      deaths: 0,
+      crashes: 0,
       reason: null,
       cancelTimer: () => {},
       over: Promise.resolve(),
@@ -115,7 +115,7 @@ export class Supervisor {
     return stopped.every((byItself) => byItself);
   }
 
-  async #stopOne(slot: Slot): Promise<boolean> {
+  async #stopOne(slot: SupervisedNode): Promise<boolean> {
     slot.cancelTimer();
     const { process } = slot;
     let isKilled = false;
@@ -130,14 +130,14 @@ export class Supervisor {
     return !isKilled;
   }
 
-  #spawn(slot: Slot): void {
+  #spawn(slot: SupervisedNode): void {
     const process = this.#options.spawn(slot.node);
     slot.process = process;
     slot.reason = null;
     slot.over = this.#watch(slot, process);
   }
 
-  async #watch(slot: Slot, process: NodeProcess): Promise<void> {
+  async #watch(slot: SupervisedNode, process: NodeProcess): Promise<void> {
     const [end] = await Promise.all([
       process.ended,
       this.#readReports(slot, process.lines),
@@ -148,7 +148,7 @@ export class Supervisor {
     if (!this.#isStopping) this.#onDeath(slot, end);
   }
 
-  async #readReports(slot: Slot, lines: AsyncIterable<string>): Promise<void> {
+  async #readReports(slot: SupervisedNode, lines: AsyncIterable<string>): Promise<void> {
     for await (const line of lines) {
       const report = parseReport(line);
       if (report === null) this.#stray(slot, line);
@@ -156,36 +156,38 @@ export class Supervisor {
     }
   }
 
-  async #readStray(slot: Slot, lines: AsyncIterable<string>): Promise<void> {
+  async #readStray(slot: SupervisedNode, lines: AsyncIterable<string>): Promise<void> {
     for await (const line of lines) this.#stray(slot, line);
   }
 
-  #stray(slot: Slot, line: string): void {
+  #stray(slot: SupervisedNode, line: string): void {
     if (line.trim() === "") return;
     this.#options.onEvent({ kind: "stray_line", node: slot.node.id, line });
   }
 
-  #onReport(slot: Slot, report: NodeReport): void {
+  #onReport(slot: SupervisedNode, report: NodeReport): void {
     if (report.event === "started") {
       slot.hasServed = true;
       this.#checkServed();
-      slot.cancelTimer = this.#options.after(BACKOFF_RESET_MS, () => slot.deaths = 0);
+      slot.cancelTimer = this.#options.after(BACKOFF_RESET_MS, () => slot.crashes = 0);
     }
     // Reported when the process has ended, together with the consequence.
     if (report.event === "failed") slot.reason = report.message;
     else this.#options.onEvent({ kind: "report", node: slot.node.id, report });
   }
 
-  #onDeath(slot: Slot, end: ExitStatus): void {
+  #onDeath(slot: SupervisedNode, end: ExitStatus): void {
     const { id } = slot.node;
     const reason = slot.reason ?? describeEnd(end);
-    if (BEYOND_RESTART.includes(end.code)) return this.#leaveDown(slot, { code: end.code, reason });
+    if (PERMANENT_EXIT_CODES.includes(end.code)) {
+      return this.#leaveDown(slot, { code: end.code, reason });
+    }
     if (!slot.hasServed || end.code === EXIT.usage) {
       this.#fail(new ClusterFailed(`Cannot start ${id}: ${reason}`));
       return;
     }
-    const restartMs = Math.min(RESTART_MS_MAX, RESTART_MS_FIRST * 2 ** slot.deaths);
-    slot.deaths += 1;
+    const restartMs = Math.min(RESTART_MS_MAX, RESTART_MS_FIRST * 2 ** slot.crashes);
+    slot.crashes += 1;
     this.#options.onEvent({ kind: "died", node: id, reason, restartMs });
     slot.cancelTimer = this.#options.after(restartMs, () => {
       this.#options.onEvent({ kind: "restarting", node: id });
@@ -198,7 +200,7 @@ export class Supervisor {
    * started and the rest are not a majority of the members.
    */
   #leaveDown(
-    slot: Slot,
+    slot: SupervisedNode,
     { code, reason }: { readonly code: number; readonly reason: string },
   ): void {
     const { id } = slot.node;

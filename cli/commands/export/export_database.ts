@@ -6,7 +6,7 @@ import { CommandFailure, UsageError } from "../../failures.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { counted, describeSeconds } from "../../parse/units.ts";
 import { clusterPaths, databaseOf, RemoteDatabase } from "../../deno_kv/remote_database.ts";
-import { copy, moveFailure } from "../../deno_kv/copy.ts";
+import { copy, copyFailure } from "../../deno_kv/copy.ts";
 import { describeKey, type Entry, type Target } from "../../deno_kv/entry.ts";
 import { writeFileTarget } from "../../deno_kv/file_target.ts";
 import { isServerUrl } from "../../deno_kv/location.ts";
@@ -35,7 +35,7 @@ export async function exportDatabase(
   await using source = new RemoteDatabase(clusterPaths(invocation, database));
   const copyTo = (target: Target | null, stateAtFailure: string) =>
     copy(source, { target: sizeChecked(target), stderr: context.stderr, signal })
-      .catch((error) => Promise.reject(moveFailure(error, stateAtFailure)));
+      .catch((error) => Promise.reject(copyFailure(error, stateAtFailure)));
   let exported: number;
   if (isServerUrl(location)) {
     await using server = new RemoteDatabase(new ServerPaths(invocation, { url: location, signal }));

@@ -4,7 +4,7 @@
 import type { HealthAnswer } from "@raftkv/core/api";
 import type { Finding } from "@raftkv/core/api/findings";
 import { type Split, splitsIn } from "./splits.ts";
-import { type Silence, type Survey, viewsIn } from "./survey.ts";
+import { type Survey, type UnresponsiveEndpoint, viewsIn } from "./survey.ts";
 import { findingsIn, mergeFindings, type WriteRefusal, writeRefusalOf } from "./views.ts";
 
 /**
@@ -12,7 +12,7 @@ import { findingsIn, mergeFindings, type WriteRefusal, writeRefusalOf } from "./
  * `unchecked` is the reason if it responded but did not send its status.
  */
 export type NodeHealth =
-  | Silence
+  | UnresponsiveEndpoint
   | HealthAnswer & {
     readonly endpoint: string;
     readonly findings: readonly Finding[];
@@ -44,7 +44,7 @@ export function judge({ given, found }: Survey): HealthReport {
       ...result.health,
       findings: splits.length === 0
         ? own
-        : [...splits.map(({ finding }) => finding), ...own.map(duringSplit)],
+        : [...splits.map(({ finding }) => finding), ...own.map(withSplitRemedy)],
       unchecked: result.unchecked,
       refusesWrites: writeRefusalOf(result, views),
     };
@@ -57,9 +57,9 @@ export function judge({ given, found }: Survey): HealthReport {
  * The kinds of findings that a split brain may cause. During a split their usual remedies are
  * withheld, because they could overwrite the data of the wrong side.
  */
-const SYMPTOMS: ReadonlySet<Finding["kind"]> = new Set(["member", "link", "backup"]);
+const KINDS_CAUSED_BY_SPLIT: ReadonlySet<Finding["kind"]> = new Set(["member", "link", "backup"]);
 
-function duringSplit(finding: Finding): Finding {
-  if (!SYMPTOMS.has(finding.kind)) return finding;
+function withSplitRemedy(finding: Finding): Finding {
+  if (!KINDS_CAUSED_BY_SPLIT.has(finding.kind)) return finding;
   return { ...finding, remedy: "Follow the first finding, and then run raftkv health again." };
 }

@@ -56,7 +56,10 @@ export function rivalLeadersIn(views: readonly NodeView[]): readonly (readonly S
  * Returns the nodes of the same store that claim to be leader with the id and term of `view`: that
  * node itself, under any URL, and any copy of it.
  */
-export function namesakesOf(view: NodeView, views: readonly NodeView[]): readonly NodeView[] {
+export function leadersWithSameIdAndTerm(
+  view: NodeView,
+  views: readonly NodeView[],
+): readonly NodeView[] {
   const { nodeId, term } = view.status ?? {};
   const store = storesIn(views.filter(isServing)).find((side) => side.includes(view)) ?? [];
   return store.filter(({ status }) =>
@@ -92,7 +95,7 @@ function splitOfStores(sides: readonly Side[]): Split {
     const { clusterId, storeId } = storeOf(side[0]!);
     return `${storeId ? `store ${storeId}` : `cluster ${clusterId}`} at ${describeSide(side)}`;
   });
-  const toStop = intrudersIn(sides).map(({ endpoint }) => endpoint);
+  const toStop = nodesAtOthersAddresses(sides).map(({ endpoint }) => endpoint);
   const remedy = toStop.length > 0
     ? `Stop the node at ${
       toStop.join(" and at ")
@@ -108,7 +111,7 @@ function splitOfStores(sides: readonly Side[]): Split {
  * Returns the nodes that occupy the addresses of another store's members. The result is empty
  * unless exactly one serving store lists the URLs of all other nodes as its own members.
  */
-function intrudersIn(sides: readonly Side[]): Side {
+function nodesAtOthersAddresses(sides: readonly Side[]): Side {
   const othersOf = (side: Side) => sides.filter((other) => other !== side).flat();
   const owners = sides.filter((side) => {
     const members = side.filter(isServing).flatMap(({ status }) => status?.nodes ?? []);

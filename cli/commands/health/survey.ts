@@ -1,11 +1,17 @@
 // Collects the health and status of the nodes for `raftkv health`.
 
 import { type Client, KvError } from "@raftkv/client";
-import { namesakesOf, type NodeView, ownRevisionOf, ownUrlOf, rivalLeadersIn } from "./splits.ts";
+import {
+  leadersWithSameIdAndTerm,
+  type NodeView,
+  ownRevisionOf,
+  ownUrlOf,
+  rivalLeadersIn,
+} from "./splits.ts";
 import type { View } from "./views.ts";
 
 /** An endpoint that did not respond, and the reason. */
-export interface Silence {
+export interface UnresponsiveEndpoint {
   readonly endpoint: string;
   readonly error: string;
 }
@@ -13,7 +19,7 @@ export interface Silence {
 /** The responses of all nodes. */
 export interface Survey {
   /** The results of the given endpoints, in their order. */
-  readonly given: readonly (NodeView | Silence)[];
+  readonly given: readonly (NodeView | UnresponsiveEndpoint)[];
   /**
    * The responses of further members, which an endpoint reported as unreachable and which were then
    * asked directly.
@@ -28,7 +34,7 @@ export interface Survey {
 export type RequestEach = (
   endpoints: readonly string[],
   request: (client: Client) => Promise<View>,
-) => Promise<readonly (NodeView | Silence)[]>;
+) => Promise<readonly (NodeView | UnresponsiveEndpoint)[]>;
 
 /** The timeout for probing a member that is not among the endpoints, and is probably down. */
 const PROBE_MS_MAX = 500;
@@ -43,11 +49,11 @@ export async function survey(
 ): Promise<Survey> {
   const given = await requestEach(endpoints, examine);
   const probe = (client: Client) => examine(client, { timeoutMs: PROBE_MS_MAX });
-  const found = viewsIn(await requestEach(missedUrlsIn(given), probe));
+  const found = viewsIn(await requestEach(unreachableMemberUrlsIn(given), probe));
   const views = [...viewsIn(given), ...found];
   const opposed = rivalLeadersIn(views).flat(2);
   const rivals = views.filter((view) =>
-    opposed.includes(view) || namesakesOf(view, views).length > 1
+    opposed.includes(view) || leadersWithSameIdAndTerm(view, views).length > 1
   );
   // These reads begin after all leaders were seen, so one that an election has deposed fails its read.
   const later = viewsIn(await requestEach(rivals.map(({ endpoint }) => endpoint), readQuorum));
@@ -56,7 +62,9 @@ export async function survey(
     const isConfirmed = status !== undefined && status.term === view.status?.term;
     if (!isConfirmed) return view;
     const revision = ownRevisionOf({ ...view, status });
-    const lacksWrites = namesakesOf(view, views).some((each) => ownRevisionOf(each) > revision);
+    const lacksWrites = leadersWithSameIdAndTerm(view, views).some((each) =>
+      ownRevisionOf(each) > revision
+    );
     return { ...view, isLeaderConfirmed: true, lacksWrites };
   };
   return {
@@ -82,7 +90,7 @@ export function withoutUnusedEndpoints(responses: Survey): Survey {
   return isComplete ? { ...responses, given: views } : responses;
 }
 
-function missedUrlsIn(given: Survey["given"]): readonly string[] {
+function unreachableMemberUrlsIn(given: Survey["given"]): readonly string[] {
   const views = viewsIn(given);
   const asked = new Set([...given.map(({ endpoint }) => endpoint), ...views.map(ownUrlOf)]);
   const missed = views.flatMap(({ status }) => status?.nodes ?? [])
@@ -98,8 +106,8 @@ async function examine(client: Client, first: { readonly timeoutMs?: number } = 
     const status = await client.status();
     const silent = status.nodes.filter(({ reachable }) => !reachable);
     // A leader that has lost its majority takes an election timeout to notice.
-    const isInDoubt = status.leaderId !== null && 2 * silent.length >= status.nodes.length;
-    return isInDoubt && !await hasQuorum(client)
+    const mayLackQuorum = status.leaderId !== null && 2 * silent.length >= status.nodes.length;
+    return mayLackQuorum && !await hasQuorum(client)
       ? { health, status: await client.status(), lacksQuorum: true }
       : { health, status };
   } catch (error) {

@@ -91,7 +91,7 @@ export function mergeFindings(findings: readonly Finding[]): readonly Finding[] 
   // Each node reports on all members, and their figures differ a little.
   const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ [\d.]+ /g, " ");
   const groups = Map.groupBy(findings, subjectOf).values();
-  return criticalFirst(Array.from(groups, (same) => same.reduce(betterDated)));
+  return criticalFirst(Array.from(groups, (same) => same.reduce(withBetterStartTime)));
 }
 
 /**
@@ -100,7 +100,7 @@ export function mergeFindings(findings: readonly Finding[]): readonly Finding[] 
  * its link to it. Of two inexact times the earlier wins, because that node has seen the problem
  * longest.
  */
-function betterDated(one: Finding, other: Finding): Finding {
+function withBetterStartTime(one: Finding, other: Finding): Finding {
   const a = one.since;
   const b = other.since;
   if (a === undefined || b === undefined) return a === undefined ? other : one;

@@ -3,11 +3,11 @@
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { clauseOf } from "../../failures.ts";
+import { reasonWithoutFullStop } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
 import { printableKey, shortened, shownPair } from "../../terminal/printable.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
-import { needsEtcdApi } from "./beyond_limits.ts";
+import { needsEtcdApi } from "./etcd_only_pairs.ts";
 import { ImportSizes } from "./sizes.ts";
 import { explainFailure } from "./failure.ts";
 import type { Input } from "../../sources/input.ts";
@@ -102,10 +102,10 @@ export async function askCluster(
       replaced,
       forbidden === null ? null : `would stop at ${shown(forbidden)}: The token may not write it`,
       check.quotaWarning(footprint),
-      await check.forecast(compacts ? "compacts" : footprint),
+      await check.predictHistoryLoss(compacts ? "compacts" : footprint),
     ].filter((note) => note !== null);
   } catch (error) {
-    const reason = clauseOf(stop.aborted ? stop.reason : error);
+    const reason = reasonWithoutFullStop(stop.aborted ? stop.reason : error);
     return [`${unchecked}, nor the token and the quota: ${reason}`];
   }
 }

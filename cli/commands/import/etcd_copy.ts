@@ -2,7 +2,7 @@
 
 import { batchesOf, batchesOfStream, type BatchLimits } from "@raftkv/client/bulk/internal";
 import type { EtcdPair } from "@raftkv/server/etcd-client";
-import { isInDoubt } from "../../failures.ts";
+import { hasUnknownOutcome } from "../../failures.ts";
 import type { ImportCounts } from "./stop_report.ts";
 import { type EtcdSource, sizeOf } from "../../etcd/source.ts";
 import { commandFailureOf, describeKey, type EtcdTarget } from "../../etcd/target.ts";
@@ -86,7 +86,7 @@ export class EtcdCopy implements ImportCounts {
         if (failures.length > 0) return;
       }
     }));
-    if (failures.length > 0) throw failures.find(isInDoubt) ?? failures[0];
+    if (failures.length > 0) throw failures.find(hasUnknownOutcome) ?? failures[0];
     return claims;
   }
 
@@ -107,7 +107,7 @@ export class EtcdCopy implements ImportCounts {
 
   async #store(batch: readonly EtcdPair[]): Promise<void> {
     const isStored = await this.#target.put(batch).catch((error) => {
-      if (isInDoubt(error)) this.unknown += batch.length;
+      if (hasUnknownOutcome(error)) this.unknown += batch.length;
       const others = batch.length > 1 ? ` and the next ${batch.length - 1}` : "";
       throw commandFailureOf(error, `Cannot store ${describeKey(batch[0]!)}${others}: `);
     });

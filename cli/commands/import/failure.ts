@@ -3,7 +3,13 @@
 import { KvError } from "@raftkv/client";
 import type { CliContext, InputFile } from "../../context.ts";
 import { EXIT } from "../../exit_code.ts";
-import { BadLine, clauseOf, CommandFailure, isInDoubt, reasonOf } from "../../failures.ts";
+import {
+  BadLine,
+  CommandFailure,
+  hasUnknownOutcome,
+  reasonOf,
+  reasonWithoutFullStop,
+} from "../../failures.ts";
 import { printable } from "../../terminal/printable.ts";
 import type { ImportFailure } from "./importer.ts";
 import { BadPair } from "../../sources/pair.ts";
@@ -42,7 +48,7 @@ export function explainFailure(
   const what = isStopped
     ? "Stopped"
     : pair !== undefined
-    ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${clauseOf(error)}`
+    ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${reasonWithoutFullStop(error)}`
     : error instanceof BadLine
     ? `Cannot read line ${error.line}: ${error.message}`
     : error instanceof Deno.errors.IsADirectory
@@ -63,7 +69,7 @@ export function explainFailure(
  * The error codes that are caused by one key or value, so that the import can go on if that pair is
  * skipped.
  */
-const OF_ONE_PAIR: readonly string[] = [
+const SINGLE_PAIR_ERROR_CODES: readonly string[] = [
   "body_too_large",
   "invalid_body",
   "invalid_key",
@@ -73,5 +79,6 @@ const OF_ONE_PAIR: readonly string[] = [
 
 function isCausedByPair(error: unknown): boolean {
   return error instanceof BadPair ||
-    (error instanceof KvError && !isInDoubt(error) && OF_ONE_PAIR.includes(error.code));
+    (error instanceof KvError && !hasUnknownOutcome(error) &&
+      SINGLE_PAIR_ERROR_CODES.includes(error.code));
 }

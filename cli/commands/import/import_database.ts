@@ -3,13 +3,13 @@
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { isInDoubt, UsageError } from "../../failures.ts";
+import { hasUnknownOutcome, UsageError } from "../../failures.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { counted, countIn, describeSeconds } from "../../parse/units.ts";
 import { describeStop, type ImportCounts } from "./stop_report.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { clusterPaths, databaseOf, RemoteDatabase } from "../../deno_kv/remote_database.ts";
-import { copy, moveFailure } from "../../deno_kv/copy.ts";
+import { copy, copyFailure } from "../../deno_kv/copy.ts";
 import { describeKey, type Entry, type Source, type Target } from "../../deno_kv/entry.ts";
 import { openFileSource } from "../../deno_kv/file_source.ts";
 import { isServerUrl } from "../../deno_kv/location.ts";
@@ -44,7 +44,7 @@ export async function importDatabase(
   try {
     await copy(source, { target: tally, stderr: context.stderr, signal });
   } catch (error) {
-    throw moveFailure(error, isDry ? "nothing was stored" : describeStop(tally));
+    throw copyFailure(error, isDry ? "nothing was stored" : describeStop(tally));
   }
   const { stored, expired, firstKeys } = tally;
   const { queued = 0 } = source;
@@ -97,7 +97,7 @@ class ImportTally implements Target, ImportCounts {
     try {
       if (live.length > 0) await this.#target?.store(live);
     } catch (error) {
-      if (isInDoubt(error)) this.unknown += live.length;
+      if (hasUnknownOutcome(error)) this.unknown += live.length;
       throw error;
     }
     this.done += batch.length;

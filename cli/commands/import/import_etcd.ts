@@ -11,7 +11,7 @@ import { counted, countIn, describeSeconds, durationMsIn } from "../../parse/uni
 import { stopSignal } from "../../stop_signal.ts";
 import { confirmWarning } from "../../terminal/confirm.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
-import { moveFailure } from "../../deno_kv/copy.ts";
+import { copyFailure } from "../../deno_kv/copy.ts";
 import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
 import { describeStop } from "./stop_report.ts";
 import type { CallLimits } from "../../etcd/calls.ts";
@@ -46,7 +46,7 @@ export async function importEtcd(
   using source = new EtcdSource(invocation, { url, ...limits });
   if (flags.has("dry-run")) {
     await show(invocation, { source, signal: stop.signal }).catch((error) => {
-      throw moveFailure(error, "nothing was stored");
+      throw copyFailure(error, "nothing was stored");
     });
   } else await store(invocation, { source, limits });
   return EXIT.ok;
@@ -83,7 +83,7 @@ async function store(
     }
     const check = await UndoCheck.begin(invocation, client);
     const subject = "An import from etcd compacts the history.";
-    const warning = await check.forecast("compacts");
+    const warning = await check.predictHistoryLoss("compacts");
     await confirmWarning(invocation, { subject, warning, signal: limits.signal });
     await output.track(client.raiseRevision(first.revision + 1, limits)).catch(explainHistory);
     await copy.run(first.revision, skip);
@@ -91,7 +91,7 @@ async function store(
     // A client that resumes at a revision of etcd finds it compacted, and reads again.
     if (target.revision > 0) await client.compact(target.revision, limits).catch(ignoreCompacted);
   } catch (error) {
-    throw moveFailure(error, describeStop(copy));
+    throw copyFailure(error, describeStop(copy));
   } finally {
     await bar.clear();
   }

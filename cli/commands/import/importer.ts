@@ -3,7 +3,7 @@
 // earlier revisions out of the history.
 
 import { type Kv, KvError, put, type Timers } from "@raftkv/client";
-import { isInDoubt } from "../../failures.ts";
+import { hasUnknownOutcome } from "../../failures.ts";
 import { type NumberedPair, PairBatch, type PairWriter } from "./batch.ts";
 import type { PlacedPair } from "../../sources/input.ts";
 import type { Pair } from "../../sources/pair.ts";
@@ -149,14 +149,14 @@ class BatchSender {
   }
 
   async #send(batch: PairBatch, writer: PairWriter): Promise<void> {
-    while (!this.#hasRoomFor(batch)) await Promise.race(this.#inFlight.values());
+    while (!this.#hasCapacityFor(batch)) await Promise.race(this.#inFlight.values());
     // A batch counts as in flight until all earlier ones have finished, so that the import cannot
     // run far past a failed one.
     const done = Promise.all([...this.#inFlight.values(), this.#store(batch.items, writer)]);
     this.#inFlight.set(batch, done.then(() => void this.#inFlight.delete(batch)));
   }
 
-  #hasRoomFor(batch: PairBatch): boolean {
+  #hasCapacityFor(batch: PairBatch): boolean {
     const { concurrency = IMPORT_CONCURRENCY } = this.#options;
     const others = [...this.#inFlight.keys()];
     const size = others.reduce((sum, other) => sum + other.size, batch.size);
@@ -176,8 +176,10 @@ class BatchSender {
     try {
       await writer(items.map((item) => item.pair));
     } catch (error) {
-      if (isInDoubt(error)) this.unknown += items.length;
-      if (items.length === 1 || !mayBeCausedByOne(error)) return this.fail({ before, pair, error });
+      if (hasUnknownOutcome(error)) this.unknown += items.length;
+      if (items.length === 1 || !mayBeCausedByOnePair(error)) {
+        return this.fail({ before, pair, error });
+      }
       // The pairs before the refused one must be stored, and the failure must name it.
       const half = items.length >> 1;
       await this.#store(items.slice(0, half), writer);
@@ -192,6 +194,6 @@ class BatchSender {
  * Whether a single pair may have caused the error: the transaction had no effect, and a retry would
  * fail again.
  */
-function mayBeCausedByOne(error: unknown): boolean {
-  return !isInDoubt(error) && !(error instanceof KvError && error.retryable);
+function mayBeCausedByOnePair(error: unknown): boolean {
+  return !hasUnknownOutcome(error) && !(error instanceof KvError && error.retryable);
 }

@@ -1,7 +1,7 @@
 // Measures an import before it writes.
 
 import type { Client } from "@raftkv/client";
-import { type Measured, measureWrites, sizeOfValue } from "../../bulk/footprints.ts";
+import { type ChangeEstimate, measureWrites, sizeOfValue } from "../../bulk/footprints.ts";
 import type { Pair } from "../../sources/pair.ts";
 import { PairBatch } from "./batch.ts";
 
@@ -36,7 +36,7 @@ export class ImportSizes {
    * Reads the values that the import would replace, and estimates its effect on the store and the
    * history.
    */
-  measure(client: Client): Promise<Measured & { readonly existing: readonly string[] }> {
+  measure(client: Client): Promise<ChangeEstimate & { readonly existing: readonly string[] }> {
     return measureWrites(client, { sizes: this.#sizes, revisions: this.#batches });
   }
 }

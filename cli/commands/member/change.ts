@@ -8,7 +8,7 @@ import { connectFor, endpointsOf, timeoutMsOf } from "../../connect/connection.t
 import { countIn } from "../../parse/units.ts";
 
 /** A membership change to request, and how to recognize that it has taken effect. */
-export interface Change {
+export interface MemberChange {
   readonly request: MembersBody;
   /**
    * Whether `members` shows the requested change. `before` is the member list from before the
@@ -23,7 +23,7 @@ export interface Change {
  * The member list after a change. `isNew` is false if the change had already been made before this
  * request.
  */
-export interface Changed {
+export interface MemberChangeResult {
   readonly response: MembersAnswer;
   readonly isNew: boolean;
   /** The URLs for further requests. They include those of the members if the asked node may be gone. */
@@ -31,7 +31,7 @@ export interface Changed {
 }
 
 /** The error codes that may mean that the change had already been made. */
-const MADE_ALREADY: ReadonlySet<string> = new Set([
+const ALREADY_MADE_ERROR_CODES: ReadonlySet<string> = new Set([
   "already_member",
   "member_not_found",
   "nothing_to_change",
@@ -46,8 +46,8 @@ const PAUSE_MS = 100;
  */
 export async function changeMembers(
   invocation: Invocation<never, "expected-index">,
-  { request, isMade, mayBeMadeByNode }: Change,
-): Promise<Changed> {
+  { request, isMade, mayBeMadeByNode }: MemberChange,
+): Promise<MemberChangeResult> {
   const { flags, output } = invocation;
   const body = withExpectedIndex(invocation, request);
   const given = endpointsOf(invocation);
@@ -62,7 +62,7 @@ export async function changeMembers(
     if (!(error instanceof KvError)) throw error;
     const isNew = error.outcome === "unknown" && !isMade(before, before);
     const mayBeMade = mayBeMadeByNode && flags.get("expected-index") === undefined &&
-      (MADE_ALREADY.has(error.code) || error.outcome === "unknown");
+      (ALREADY_MADE_ERROR_CODES.has(error.code) || error.outcome === "unknown");
     if (!isNew && !mayBeMade) throw error;
     const others = error.outcome === "unknown" ? before.members.map(({ url }) => url) : [];
     const endpoints = [...given, ...others];

@@ -32,8 +32,8 @@ export async function add(
     throw new UsageError("Cannot use --wait with --learner: A learner does not vote");
   }
   const request = { add: [{ url, voter }] };
-  const isThere = (member: MemberJson) => (member.role === "learner") !== voter;
-  return await takeIn(invocation, { request, url, isThere });
+  const isAsRequested = (member: MemberJson) => (member.role === "learner") !== voter;
+  return await addOrReplaceMember(invocation, { request, url, isAsRequested });
 }
 
 /** Replaces a member with a new node. */
@@ -43,7 +43,7 @@ export async function replace(
   const [id = "", address = ""] = invocation.positionals;
   const url = await parseUrl(invocation, address);
   const request = { replace: [{ id, url }] };
-  const isThere = (member: MemberJson, response: MembersAnswer, before: MembersAnswer) => {
+  const isAsRequested = (member: MemberJson, response: MembersAnswer, before: MembersAnswer) => {
     const former = memberNamed(id, before.members);
     const formerId = former?.id ?? id;
     if (member.replaces === formerId) return true;
@@ -51,7 +51,7 @@ export async function replace(
     // The role of a member that left before this command is unknown.
     return hasLeft && (member.role === "voter" || member.role === (former?.role ?? "learner"));
   };
-  return await takeIn(invocation, { request, url, isThere });
+  return await addOrReplaceMember(invocation, { request, url, isAsRequested });
 }
 
 /** Removes a member. */
@@ -100,13 +100,13 @@ export async function move(invocation: Invocation<never, "expected-index">): Pro
   return EXIT.ok;
 }
 
-async function takeIn(
+async function addOrReplaceMember(
   invocation: Invocation<"wait", "expected-index">,
-  { request, url, isThere }: {
+  { request, url, isAsRequested }: {
     readonly request: MembersBody;
     readonly url: string;
     /** Whether the member at the URL is as requested. */
-    readonly isThere: (
+    readonly isAsRequested: (
       member: MemberJson,
       response: MembersAnswer,
       before: MembersAnswer,
@@ -119,7 +119,7 @@ async function takeIn(
     mayBeMadeByNode: true,
     isMade: (response, before) => {
       const found = memberAt(url, response);
-      return found !== undefined && isThere(found, response, before);
+      return found !== undefined && isAsRequested(found, response, before);
     },
   });
   const found = memberAt(url, response);

@@ -37,7 +37,7 @@ export async function waitForPromotion(
   for (let isRepeated = false;; isRepeated = true) {
     const { response, refusal } = request === null
       ? { response: await client.members(), refusal: undefined }
-      : await promoted(client, { id, request, isRepeated });
+      : await requestPromotion(client, { id, request, isRepeated });
     const member = memberNamed(id, response.members);
     // A joint configuration still needs a majority of the old voters.
     if (member?.role === "voter" && !response.joint) {
@@ -68,7 +68,7 @@ export async function waitForPromotion(
  * Requests the promotion once, and returns the member list. A temporary failure, such as
  * `not_caught_up`, is returned in `refusal`; a permanent one is thrown.
  */
-async function promoted(
+async function requestPromotion(
   client: Kv,
   { id, request, isRepeated }: {
     readonly id: string;

@@ -100,7 +100,7 @@ export class Forwarder {
         const metadata = await held.client.metadata(database, message);
         return success(
           "json",
-          JSON.stringify(redirected(metadata, `http://${headers.get("host")}/deno/${database}`)),
+          JSON.stringify(withProxyUrls(metadata, `http://${headers.get("host")}/deno/${database}`)),
         );
       }
     }
@@ -200,7 +200,7 @@ function success(subtype: string, body: HttpResponse["body"]): HttpResponse {
  * Points the absolute endpoint URLs of KV Connect version 1 at the proxy. Otherwise the program
  * would bypass it.
  */
-function redirected(metadata: DatabaseMetadata, url: string): DatabaseMetadata {
+function withProxyUrls(metadata: DatabaseMetadata, url: string): DatabaseMetadata {
   const endpoints = metadata.endpoints.map((each) =>
     URL.canParse(each.url) ? { ...each, url } : each
   );

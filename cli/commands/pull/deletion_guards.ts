@@ -22,10 +22,10 @@ export function isRoot(folder: string): boolean {
  * Returns a predicate for the files that `--delete` must keep: the command's own token and
  * certificate files, and those that `--exclude` names by an absolute path.
  */
-export function sparedBy(
+export function protectedFileMatcher(
   invocation: Invocation<never, "exclude">,
   folder: string,
-): Target["isSpared"] {
+): Target["isProtected"] {
   const root = resolve(folder);
   // On Windows a path may have either slash, and any case.
   const patterns = invocation.flags.all("exclude").map((each) => each.replaceAll(sep, "/"))
@@ -34,14 +34,14 @@ export function sparedBy(
     );
   const isNamed = matcherOf(patterns.map((each) => each.slice(root.length)));
   const paths = credentialPathsOf(invocation).concat(invocation.context.env("DENO_CERT") ?? []);
-  return (name, found) => isNamed(name) || paths.some((path) => leadsTo(path, found));
+  return (name, found) => isNamed(name) || paths.some((path) => isSameFile(path, found));
 }
 
 /**
  * Whether `path` refers to `file`. It is not cached, because a credential may be renewed during
  * `pull --watch`.
  */
-function leadsTo(path: string, file: Deno.FileInfo): boolean {
+function isSameFile(path: string, file: Deno.FileInfo): boolean {
   if (!existsSync(path)) return false;
   const { dev, ino } = Deno.statSync(path);
   return dev === file.dev && ino === file.ino;
@@ -51,7 +51,7 @@ function leadsTo(path: string, file: Deno.FileInfo): boolean {
  * Tracks which store `pull --watch` reads from, to detect that the store was replaced by one that
  * began empty.
  */
-export class Lineage {
+export class StoreReplacementDetector {
   readonly #client: Pick<Client, "health">;
   #store: StoreIdentity = {};
   #last: Pick<MirrorState, "revision"> = { revision: 0 };
@@ -66,7 +66,7 @@ export class Lineage {
    *
    * @throws {KvError} if no node responds
    */
-  async breaksAt(state: Pick<MirrorState, "revision">, signal: AbortSignal): Promise<boolean> {
+  async isReplacedAt(state: Pick<MirrorState, "revision">, signal: AbortSignal): Promise<boolean> {
     // A retry of the reload command has the same state, and must work without a reachable node.
     if (state === this.#last) return false;
     const store = await this.#client.health({ signal });

@@ -9,7 +9,7 @@ import { storedFormOf } from "../../sources/stored_form.ts";
  * A key to write as a file. `name` is the key without the prefix, and so the file's path in the
  * folder.
  */
-export interface Wanted {
+export interface WantedFile {
   readonly name: string;
   readonly raw: RawValue;
   /** Whether a string value is written to a `.json` file as it is, without JSON quotes (`--raw`). */
@@ -17,14 +17,14 @@ export interface Wanted {
 }
 
 /** Returns the content of the file for a key. */
-export function contentOf(wanted: Wanted): Uint8Array {
+export function contentOf(wanted: WantedFile): Uint8Array {
   return isJson(wanted) ? new TextEncoder().encode(`${wanted.raw.json}\n`) : wanted.raw.bytes;
 }
 
 /** Whether a regular file has the value already. JSON may differ in its white space. */
 export function hasContent(
   { path, size }: { path: string; size: number },
-  wanted: Wanted,
+  wanted: WantedFile,
 ): boolean {
   const { name, raw } = wanted;
   try {
@@ -45,10 +45,10 @@ export function hasContent(
  * Whether a `.json` file would get a quoted string that itself looks like a JSON document. That is
  * probably a mistake, as after `put --file`.
  */
-export function isQuotedJson(wanted: Wanted): boolean {
+export function isQuotedJson(wanted: WantedFile): boolean {
   return isJson(wanted) && /^"(?: |\\[nrt])*[[{]/.test(wanted.raw.json);
 }
 
-function isJson({ name, raw, isRaw }: Wanted): boolean {
+function isJson({ name, raw, isRaw }: WantedFile): boolean {
   return isJsonName(name) && raw.encoding === undefined && !(isRaw && raw.json.startsWith('"'));
 }

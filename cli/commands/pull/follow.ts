@@ -3,10 +3,10 @@
 import { retryPauseMs } from "../../pause.ts";
 
 /** If changes never pause, `follow` acts anyway after this many settle periods. */
-const SETTLES_MAX = 10;
+const SETTLE_PERIODS_MAX = 10;
 
 /** The part of a mirror that `follow` needs: the current state, and the stream of later states. */
-export interface Changing<State> {
+export interface StateSource<State> {
   readonly state: State;
   states(): AsyncIterator<State>;
 }
@@ -28,7 +28,7 @@ export interface FollowOptions<State> {
  * fix the failure.
  */
 export async function follow<State>(
-  mirror: Changing<State>,
+  mirror: StateSource<State>,
   { act, settleMs, pause, signal }: FollowOptions<State>,
 ): Promise<void> {
   const states = mirror.states();
@@ -45,7 +45,7 @@ export async function follow<State>(
       await Promise.race([next ??= states.next().then(() => next = null), ...retry]);
     }
     waited.abort();
-    for (let count = 0; mirror.state !== seen && count < SETTLES_MAX; count++) {
+    for (let count = 0; mirror.state !== seen && count < SETTLE_PERIODS_MAX; count++) {
       seen = mirror.state;
       await pause(settleMs, signal);
     }

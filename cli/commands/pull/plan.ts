@@ -3,7 +3,7 @@
 
 import { join } from "node:path";
 import type { IsExcluded } from "../../sources/exclusion.ts";
-import { hasContent, type Wanted } from "./file_content.ts";
+import { hasContent, type WantedFile } from "./file_content.ts";
 import { foldedName, foldersOf, isHidden, refusalOfName } from "./file_name.ts";
 
 /** The folder that a pull writes to, and the rules for which files it may touch. */
@@ -12,13 +12,13 @@ export interface Target {
   readonly isExcluded: IsExcluded;
   readonly mayDelete: boolean;
   /** Whether a file or folder must not be deleted. The name of a folder ends in a slash. */
-  readonly isSpared: (name: string, found: Deno.FileInfo) => boolean;
+  readonly isProtected: (name: string, found: Deno.FileInfo) => boolean;
   /** Whether the folder's file system is case-insensitive. */
   readonly ignoresCase: () => boolean;
 }
 
 /** A file to create or to replace. */
-export interface Write extends Wanted {
+export interface Write extends WantedFile {
   /** The existing file that this write replaces; null if there is none. */
   readonly old: Deno.FileInfo | null;
   /** The deepest existing folder on the file's path; empty for the target folder itself. */
@@ -34,7 +34,7 @@ export interface PullPlan {
    * The files and folders that must be deleted before the writes, because they occupy a path that a
    * write needs. A folder comes after its contents.
    */
-  readonly obstacles: readonly string[];
+  readonly blockingPaths: readonly string[];
   readonly skipped: readonly { readonly name: string; readonly reason: string }[];
   /**
    * The names of all keys that have a file after the pull, whether it is written or already up to
@@ -51,11 +51,11 @@ export interface PullPlan {
  *
  * @throws {Error} if a folder cannot be read
  */
-export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
+export function planPull(keys: readonly WantedFile[], target: Target): PullPlan {
   const skipped: { name: string; reason: string }[] = [];
-  const spellings = new Spellings(target);
+  const collisions = new NameCollisions(target);
   const usable = keys.filter(({ name }) => !target.isExcluded(name)).filter(({ name }) => {
-    const reason = refusalOfName(name) ?? spellings.add(name);
+    const reason = refusalOfName(name) ?? collisions.add(name);
     if (reason !== null) skipped.push({ name, reason });
     return reason === null;
   });
@@ -63,12 +63,12 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
   const names = new Set(keys.map(({ name }) => name));
   const deletions = new Set(
     target.mayDelete
-      ? disk.listing.files.filter((name) => !names.has(name) && !spellings.isAlias(name))
+      ? disk.listing.files.filter((name) => !names.has(name) && !collisions.isAlias(name))
       : [],
   );
   const keyFolders = new Set(usable.flatMap(({ name }) => foldersOf(name)));
   const writes: Write[] = [];
-  const obstacles = new Set<string>();
+  const blockingPaths = new Set<string>();
   const folders = new Set([""]);
   const files: string[] = [];
   for (const wanted of usable) {
@@ -85,7 +85,7 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
     const { old, nearestFolder } = location;
     files.push(name);
     folders.add(nearestFolder);
-    for (const obstacle of location.obstacles) obstacles.add(obstacle);
+    for (const blockingPath of location.blockingPaths) blockingPaths.add(blockingPath);
     const path = join(target.folder, name);
     const isEqual = old !== null && hasContent({ path, size: old.size }, wanted);
     if (!isEqual) writes.push({ ...wanted, old, nearestFolder });
@@ -93,7 +93,7 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
   return {
     writes,
     deletions: files.length === 0 ? [] : [...deletions],
-    obstacles: [...obstacles],
+    blockingPaths: [...blockingPaths],
     skipped,
     files,
     folders,
@@ -104,7 +104,7 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
  * Detects names of keys or folders that differ only in case or Unicode form, and so collide on a
  * case-insensitive file system.
  */
-class Spellings {
+class NameCollisions {
   /** The first spelling of each folded name. */
   readonly #first = new Map<string, string>();
   readonly #target: Target;
@@ -134,7 +134,7 @@ class Spellings {
 /** Where a key's file goes and what is there now, or the reason why it cannot be written. */
 type Location =
   | { readonly reason: string }
-  | Pick<Write, "old" | "nearestFolder"> & Pick<PullPlan, "obstacles">;
+  | Pick<Write, "old" | "nearestFolder"> & Pick<PullPlan, "blockingPaths">;
 
 /** All entries of the target folder, grouped by whether a pull may delete them. */
 interface Listing {
@@ -164,26 +164,26 @@ class Disk {
     let nearestFolder = "";
     for (const folder of foldersOf(name)) {
       const found = this.#find(folder);
-      if (found === null) return { old: null, nearestFolder, obstacles: [] };
-      if (deletions.has(folder)) return { old: null, nearestFolder, obstacles: [folder] };
+      if (found === null) return { old: null, nearestFolder, blockingPaths: [] };
+      if (deletions.has(folder)) return { old: null, nearestFolder, blockingPaths: [folder] };
       if (found.isSymlink) return { reason: "its path leads through a link" };
       if (!found.isDirectory) return { reason: "a file exists where its path needs a folder" };
       nearestFolder = folder;
     }
     const old = this.#find(name);
-    if (old === null || old.isFile) return { old, nearestFolder, obstacles: [] };
+    if (old === null || old.isFile) return { old, nearestFolder, blockingPaths: [] };
     if (old.isSymlink) return { reason: "its file is a link" };
     if (!old.isDirectory) return { reason: "its file is not a regular file" };
-    const obstacles = this.#target.mayDelete ? this.#emptied(name, deletions) : null;
-    if (obstacles === null) return { reason: "a folder exists at its path" };
-    return { old: null, nearestFolder, obstacles };
+    const blockingPaths = this.#target.mayDelete ? this.#pathsToClear(name, deletions) : null;
+    if (blockingPaths === null) return { reason: "a folder exists at its path" };
+    return { old: null, nearestFolder, blockingPaths };
   }
 
   /**
    * If `deletions` removes every file in a folder, returns those files, the subfolders and the
    * folder itself, in an order in which they can be deleted. Otherwise returns null.
    */
-  #emptied(folder: string, deletions: ReadonlySet<string>): string[] | null {
+  #pathsToClear(folder: string, deletions: ReadonlySet<string>): string[] | null {
     const { files, folders, others } = this.listing;
     const isWithin = (name: string) => name.startsWith(`${folder}/`);
     const within = files.filter(isWithin);
@@ -208,7 +208,7 @@ class Disk {
         ? null
         : this.#find(name);
       // A name that is not UTF-8 is listed, but cannot be found.
-      const isLeftOut = found === null || this.#target.isSpared(listed, found);
+      const isLeftOut = found === null || this.#target.isProtected(listed, found);
       if (!isLeftOut && entry.isFile) listing.files.push(name);
       else if (!isLeftOut && entry.isDirectory) this.#list(name, listing);
       else listing.others.push(name);

@@ -7,9 +7,9 @@ import { checkDeletions } from "../../parse/deletion_flags.ts";
 import type { pause } from "../../pause.ts";
 import { namesOf } from "../../terminal/names.ts";
 import { printable, printableKey } from "../../terminal/printable.ts";
-import { isQuotedJson, type Wanted } from "./file_content.ts";
+import { isQuotedJson, type WantedFile } from "./file_content.ts";
 import { areSame, type FileVersions, versionsOf } from "./file_versions.ts";
-import { OwnFiles } from "./own_files.ts";
+import { WorkFiles } from "./work_files.ts";
 import { planPull, type PullPlan, type Target } from "./plan.ts";
 import { writePlan } from "./write.ts";
 
@@ -29,7 +29,7 @@ export interface PullGoal extends Omit<Target, "ignoresCase"> {
 /** The keys of the prefix at one revision. */
 export interface Snapshot {
   readonly revision: number;
-  readonly keys: readonly Wanted[];
+  readonly keys: readonly WantedFile[];
 }
 
 /** Updates the folder and runs the reload command, once or with `--watch` for each new revision. */
@@ -40,7 +40,7 @@ export class Puller {
   readonly #goal: PullGoal;
   readonly #signal: AbortSignal;
   readonly #pause: typeof pause;
-  readonly #own: OwnFiles;
+  readonly #own: WorkFiles;
   /** The notes of the last pull, which the next one does not repeat. */
   #notes = new Set<string>();
   #isFirst = true;
@@ -62,7 +62,7 @@ export class Puller {
     this.#goal = goal;
     this.#signal = signal;
     this.#pause = options.pause;
-    this.#own = new OwnFiles(goal);
+    this.#own = new WorkFiles(goal);
   }
 
   /**
@@ -104,13 +104,15 @@ export class Puller {
     return plan.skipped.length;
   }
 
-  #plan(keys: readonly Wanted[]): PullPlan {
+  #plan(keys: readonly WantedFile[]): PullPlan {
     const { folder, isDry } = this.#goal;
     const ignoresCase = () => existsSync(folder) && this.#own.ignoresCase();
     try {
       if (!isDry) Deno.mkdirSync(folder, { recursive: true });
       const plan = planPull(keys, { ...this.#goal, mayDelete: this.mayDelete, ignoresCase });
-      for (const name of this.#isFirst && !isDry ? plan.folders : []) this.#own.sweep(name);
+      for (const name of this.#isFirst && !isDry ? plan.folders : []) {
+        this.#own.removeStaleStagedFiles(name);
+      }
       return plan;
     } catch (error) {
       const message = printable(`Cannot use the folder "${folder}": ${reasonOf(error)}`);
@@ -118,7 +120,7 @@ export class Puller {
     }
   }
 
-  async #warn({ skipped, writes }: PullPlan, keys: readonly Wanted[]): Promise<void> {
+  async #warn({ skipped, writes }: PullPlan, keys: readonly WantedFile[]): Promise<void> {
     const { prefix } = this.#goal;
     const keysOf = (some: readonly { name: string }[]) =>
       namesOf(some.map(({ name }) => prefix + name));

@@ -12,13 +12,13 @@ import { pause } from "../../pause.ts";
 import { matcherOf } from "../../sources/exclusion.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { connectWaiting } from "../../waiting_client.ts";
-import { isRoot, Lineage, sparedBy } from "./deletion_guards.ts";
+import { isRoot, protectedFileMatcher, StoreReplacementDetector } from "./deletion_guards.ts";
 import { follow } from "./follow.ts";
 import { Puller, type PullGoal, type Snapshot } from "./puller.ts";
 
 const SETTLE_MS_DEFAULT = 500;
 
-const REPLACED =
+const STORE_REPLACED_MESSAGE =
   "Cannot use --delete any longer: The store was replaced by one that began empty; " +
   "restart this pull once all keys are back";
 
@@ -28,7 +28,7 @@ type PullInvocation = Invocation<
 >;
 
 /** What a running `raftkv pull` needs, with or without `--watch`. */
-interface Pulling {
+interface PullRun {
   readonly prefix: string;
   readonly puller: Puller;
   readonly signal: AbortSignal;
@@ -68,13 +68,13 @@ function goalOf(invocation: PullInvocation): PullGoal {
     mayDelete: asksToDelete(flags, prefix),
     deletionsMax: countIn(flags, "max-delete") ?? Infinity,
     isExcluded: matcherOf(flags.all("exclude")),
-    isSpared: sparedBy(invocation, folder),
+    isProtected: protectedFileMatcher(invocation, folder),
     isDry: flags.has("dry-run"),
     isRaw: flags.has("raw"),
   };
 }
 
-async function pullOnce(invocation: PullInvocation, pulling: Pulling): Promise<void> {
+async function pullOnce(invocation: PullInvocation, pulling: PullRun): Promise<void> {
   const skipped = await pulling.puller.pull(await readOnce(invocation, pulling));
   if (skipped === 0) return;
   const message = `Cannot write ${counted(skipped, "key")}; rename or --exclude each`;
@@ -85,7 +85,7 @@ async function pullOnce(invocation: PullInvocation, pulling: Pulling): Promise<v
  * Reads the prefix with a list. Unlike a mirror, a list includes every write that was acknowledged
  * before it, and has a timeout.
  */
-async function readOnce(invocation: Invocation, { prefix, signal }: Pulling): Promise<Snapshot> {
+async function readOnce(invocation: Invocation, { prefix, signal }: PullRun): Promise<Snapshot> {
   await using client = connectFor(invocation);
   const { revision } = await client.listPage({ prefix, limit: 1, signal });
   const keys = await Array.fromAsync(
@@ -97,17 +97,19 @@ async function readOnce(invocation: Invocation, { prefix, signal }: Pulling): Pr
 
 async function keepPulling(
   invocation: PullInvocation,
-  { prefix, puller, signal }: Pulling,
+  { prefix, puller, signal }: PullRun,
 ): Promise<void> {
   const settleMs = durationMsIn(invocation.flags, "settle") ?? SETTLE_MS_DEFAULT;
   await using waiting = connectWaiting(invocation);
-  const lineage = new Lineage(waiting.client);
+  const replacement = new StoreReplacementDetector(waiting.client);
   let lastFailure: string | null = null;
   const act = async (state: MirrorState) => {
     try {
-      if (puller.mayDelete && await lineage.breaksAt(state, signal)) {
+      if (puller.mayDelete && await replacement.isReplacedAt(state, signal)) {
         puller.mayDelete = false;
-        await invocation.output.fail(new CommandFailure(REPLACED, { code: "empty_source" }));
+        await invocation.output.fail(
+          new CommandFailure(STORE_REPLACED_MESSAGE, { code: "empty_source" }),
+        );
       }
       await puller.pull(snapshotOf(state));
       lastFailure = null;

@@ -10,13 +10,13 @@ import { namesOf } from "../../terminal/names.ts";
 import { printable } from "../../terminal/printable.ts";
 import { contentOf } from "./file_content.ts";
 import { foldersOf } from "./file_name.ts";
-import type { OwnFiles } from "./own_files.ts";
+import type { WorkFiles } from "./work_files.ts";
 import type { PullPlan, Write } from "./plan.ts";
 
 /** The options of {@linkcode writePlan}. */
 export interface WriteOptions {
   readonly folder: string;
-  readonly own: OwnFiles;
+  readonly own: WorkFiles;
   /** Whether a reload command must run after the change. */
   readonly hasCommand: boolean;
   /** Aborts the staging of files. Once the renames have begun, it has no effect. */
@@ -45,8 +45,8 @@ export async function writePlan(plan: PullPlan, options: WriteOptions): Promise<
       const path = own.stagedPath(write.nearestFolder);
       await prepare("write", write.name, () => stage(write, { path, staged }));
     }
-    for (const parent of new Set([...plan.deletions, ...plan.obstacles].map(parentOf))) {
-      await prepare("delete in", parent, () => proveWritable(own.stagedPath(parent)));
+    for (const parent of new Set([...plan.deletions, ...plan.blockingPaths].map(parentOf))) {
+      await prepare("delete in", parent, () => checkWritable(own.stagedPath(parent)));
     }
     await prepare("write in", "", async () => void (hasCommand && await own.markReload()));
     await commit(plan, { folder, staged });
@@ -90,7 +90,7 @@ async function copyAccess({ uid, gid, mode }: Deno.FileInfo, path: string): Prom
   await Deno.chmod(path, bits);
 }
 
-async function proveWritable(path: string): Promise<void> {
+async function checkWritable(path: string): Promise<void> {
   (await Deno.open(path, { createNew: true, write: true })).close();
   await Deno.remove(path);
 }
@@ -100,7 +100,7 @@ async function proveWritable(path: string): Promise<void> {
  * only briefly.
  */
 async function commit(
-  { obstacles, deletions }: PullPlan,
+  { blockingPaths, deletions }: PullPlan,
   { folder, staged }: { readonly folder: string; readonly staged: Map<string, string> },
 ): Promise<void> {
   const failures: { readonly path: string; readonly error: unknown }[] = [];
@@ -114,8 +114,8 @@ async function commit(
       failures.push({ path, error });
     }
   };
-  const gone = new Set(obstacles);
-  for (const name of obstacles) change(name, Deno.removeSync);
+  const gone = new Set(blockingPaths);
+  for (const name of blockingPaths) change(name, Deno.removeSync);
   // These parent folders need no sync of their own: each is deleted too, or is synced for a rename
   // below.
   changed.clear();

@@ -12,7 +12,7 @@ import {
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { clauseOf, CommandFailure, UsageError } from "../../failures.ts";
+import { CommandFailure, reasonWithoutFullStop, UsageError } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { confirm } from "../../terminal/confirm.ts";
@@ -97,7 +97,7 @@ async function apply(
   }).catch((error) => {
     if (done === 0) throw error;
     throw new CommandFailure(
-      `Stopped after ${done} of ${total} messages: ${clauseOf(error)}; run it again`,
+      `Stopped after ${done} of ${total} messages: ${reasonWithoutFullStop(error)}; run it again`,
       {
         code: "incomplete",
         exitCode: EXIT.unknown,

@@ -9,8 +9,8 @@ import { type DirectoryReport, inspectDirectory } from "@raftkv/storage/inspect"
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { confirm } from "../../terminal/confirm.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { describeOutlook, describeOwner } from "../wal/dump_lines.ts";
-import { programFailure, rebuildFrom, type Rebuilt } from "./rebuild.ts";
+import { describeExpectedStart, describeOwner } from "../wal/dump_lines.ts";
+import { customMachineFailure, rebuildFrom, type Rebuilt } from "./rebuild.ts";
 import { counted } from "../../parse/units.ts";
 
 /** Explains the consequences, asks for confirmation, and recovers. */
@@ -23,7 +23,7 @@ export async function forceNewCluster(
   const found = await inspectDirectory(directory, { verifier });
   if (found.outlook.kind === "refused") throw found.outlook.error;
   const isOfProgram = found.snapshots.some((each) => each.condition === "sound" && !each.isDecoded);
-  if (isOfProgram) throw programFailure();
+  if (isOfProgram) throw customMachineFailure();
   const id = idIn(found, settings.id);
   await confirm(invocation, { explanation: explain(found), word: id });
   const clusterId = crypto.getRandomValues(new Uint8Array(16)).toHex();
@@ -61,7 +61,7 @@ function idIn({ identity }: DirectoryReport, name: NodeId | null): NodeId {
 function explain(report: DirectoryReport): string {
   return [
     describeOwner(report),
-    ...describeOutlook(report.outlook),
+    ...describeExpectedStart(report.outlook),
     "",
     "This member will be the only voter of a new cluster.",
     "Acknowledged writes that this member has not received are lost: those after the end of its log.",

@@ -45,8 +45,8 @@ export async function rebuildFrom(
   },
 ): Promise<Rebuilt> {
   const { snapshot, base, entries, hardState } = store.recovered;
-  checkWhole(store.recovered);
-  if (store.recovered.entries.some(isOfProgram)) throw programFailure();
+  checkNoCorruption(store.recovered);
+  if (store.recovered.entries.some(isOfProgram)) throw customMachineFailure();
   const machine = new KvStateMachine();
   if (snapshot !== null) await restore(machine, { store, snapshot });
   const from = snapshot?.last ?? base;
@@ -89,7 +89,7 @@ export async function rebuildFrom(
  * Returns the error for a directory that holds a program's own state machine, whose log only that
  * program can apply.
  */
-export function programFailure(): CommandFailure {
+export function customMachineFailure(): CommandFailure {
   return new CommandFailure(
     "Cannot recover the state machine of a program: Start the program on this directory, save a " +
       "backup with raftkv snapshot save --stale, and restore that",
@@ -101,7 +101,7 @@ export function programFailure(): CommandFailure {
  * Throws if the state needs a log entry or a snapshot that is corrupt, because no other member is
  * left to send it.
  */
-function checkWhole(recovered: DurableState): void {
+function checkNoCorruption(recovered: DurableState): void {
   const covered = recovered.snapshot?.last.index ?? 0;
   const lost = recovered.entries.find((entry) => isCorrupt(entry) && entry.index > covered);
   if (lost === undefined && !isStateLost(recovered)) return;

@@ -3,16 +3,16 @@
 import { get } from "node:http";
 import { reasonOf, UsageError } from "../../failures.ts";
 import { pause } from "../../pause.ts";
-import type { Listing } from "./listing.ts";
+import type { RegisteredKey } from "./registered_key.ts";
 
 const PAUSE_MS = 1_000;
 const TIMEOUT_MS = 2_000;
-const FAILURES_TO_UNLIST = 3;
+const FAILURES_TO_DEREGISTER = 3;
 
 /** The URL of a health check, and where its results go. */
 interface Check {
   readonly url: URL;
-  readonly listing: Pick<Listing, "setServing">;
+  readonly registeredKey: Pick<RegisteredKey, "setServing">;
   /** Writes a note, unless it is the same as the last one. */
   readonly tell: (note: string) => void;
   readonly wait?: typeof pause;
@@ -39,18 +39,18 @@ export function parseCheck(text: string | undefined): URL | null {
  */
 export async function checkUntil(
   end: AbortSignal,
-  { url, listing, tell, wait = pause }: Check,
+  { url, registeredKey, tell, wait = pause }: Check,
 ): Promise<void> {
   for (let failures = 0; !end.aborted; await wait(PAUSE_MS, end)) {
     try {
       await probe(url, AbortSignal.any([end, AbortSignal.timeout(TIMEOUT_MS)]));
-      if (failures >= FAILURES_TO_UNLIST) tell("the check passes");
+      if (failures >= FAILURES_TO_DEREGISTER) tell("the check passes");
       failures = 0;
-      listing.setServing(true);
+      registeredKey.setServing(true);
     } catch (error) {
-      if (end.aborted || ++failures < FAILURES_TO_UNLIST) continue;
+      if (end.aborted || ++failures < FAILURES_TO_DEREGISTER) continue;
       tell(`the key is not registered while the check fails: ${causeOf(error)}`);
-      listing.setServing(false);
+      registeredKey.setServing(false);
     }
   }
 }

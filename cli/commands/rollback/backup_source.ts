@@ -14,13 +14,18 @@ import { type Key, keyFromBytes, type KvRecord, type KvView, prefixEnd } from "@
 import type { StoreBackups } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
-import { describeTime, type Moment, type Point, pointOf } from "../../parse/moment.ts";
+import {
+  type AbsoluteRevisionOrTime,
+  describeTime,
+  resolveRelativeTime,
+  type RevisionOrTime,
+} from "../../parse/revision_or_time.ts";
 import { loadStoreBackup } from "../snapshot/backup_file.ts";
 import {
-  allDamaged,
+  allCorruptFailure,
   BackupChecker,
   describeStores,
-  severalStores,
+  severalStoresFailure,
   storeAmong,
   storesIn,
 } from "../snapshot/backup_directory.ts";
@@ -49,7 +54,7 @@ interface Candidate {
 }
 
 /**
- * Returns the keys of a prefix as they were at `moment`, or at the end of the backup if that is
+ * Returns the keys of a prefix as they were at `when`, or at the end of the backup if that is
  * earlier. `path` is a backup file, or a directory of scheduled backups to choose from.
  *
  * @throws {CommandFailure} if the history of every backup begins later
@@ -59,13 +64,13 @@ export async function backupSource(
     readonly invocation: Invocation<never, "store">;
     readonly client: Client;
   },
-  { path, prefix, moment = { revision: Infinity } }: {
+  { path, prefix, when = { revision: Infinity } }: {
     readonly path: string;
     readonly prefix: string;
-    readonly moment: Moment | undefined;
+    readonly when: RevisionOrTime | undefined;
   },
 ): Promise<BackupSource> {
-  const point = await pointOf(client, moment);
+  const point = await resolveRelativeTime(client, when);
   const { clusterId, storeId = null } = await client.status();
   const running = { clusterId, storeId };
   const checker = new BackupChecker(invocation);
@@ -108,7 +113,7 @@ export async function backupSource(
 async function* candidatesFor(
   path: string,
   { point, running, name, checker }: {
-    readonly point: Point;
+    readonly point: AbsoluteRevisionOrTime;
     readonly running: StoreIdentity;
     /** The store that the operator has chosen. */
     readonly name: string | undefined;
@@ -125,26 +130,26 @@ async function* candidatesFor(
   const all = await storesIn(path);
   const own = name === undefined ? storesToRollBackFrom(all, running) : [storeAmong(all, name)];
   const earlier = name === undefined ? predecessorOf(own, all) : [];
-  let hasSound = false;
+  let hasIntact = false;
   for (const stores of [own, earlier]) {
     const others = name === undefined ? all.filter((store) => !stores.includes(store)) : [];
-    for await (const from of around(point, stores, checker)) {
-      hasSound = true;
+    for await (const from of intactBackupsAround(point, stores, checker)) {
+      hasIntact = true;
       yield { from, others };
     }
   }
   if (name === undefined && own.length + earlier.length < all.length) {
-    throw severalStores(path, all);
+    throw severalStoresFailure(path, all);
   }
-  if (!hasSound) throw allDamaged(path);
+  if (!hasIntact) throw allCorruptFailure(path);
 }
 
 /**
  * Yields the first intact backup after `point`, whose history may reach back to it, and then the
  * last intact backup before `point`.
  */
-async function* around(
-  point: Point,
+async function* intactBackupsAround(
+  point: AbsoluteRevisionOrTime,
   stores: readonly StoreBackups[],
   checker: BackupChecker,
 ): AsyncGenerator<string> {
@@ -153,13 +158,16 @@ async function* around(
     backups.findLastIndex(({ revision, takenAtMs }) =>
       "revision" in point ? revision < point.revision : takenAtMs < point.timeMs
     );
-  const after = await checker.firstSound(backups.slice(beforeCount));
+  const after = await checker.firstIntact(backups.slice(beforeCount));
   if (after !== null) yield after.path;
-  const before = await checker.firstSound(backups.slice(0, beforeCount).reverse());
+  const before = await checker.firstIntact(backups.slice(0, beforeCount).reverse());
   if (before !== null) yield before.path;
 }
 
-function revisionIn({ times, compactRevision }: KvView, point: Point): number | undefined {
+function revisionIn(
+  { times, compactRevision }: KvView,
+  point: AbsoluteRevisionOrTime,
+): number | undefined {
   if ("timeMs" in point) return times.revisionAt(point.timeMs);
   return point.revision >= compactRevision ? point.revision : undefined;
 }

@@ -14,7 +14,7 @@ import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { prefixIn } from "../../parse/keys.ts";
-import { describeTime, momentIn, revisionAt } from "../../parse/moment.ts";
+import { describeTime, revisionAt, revisionOrTimeIn } from "../../parse/revision_or_time.ts";
 import { counted } from "../../parse/units.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { printableKey } from "../../terminal/printable.ts";
@@ -73,7 +73,7 @@ export async function rollback(
   const measured = await measureRollback(client, plan.changes);
   const { footprint } = measured;
   const check = await UndoCheck.begin(invocation, client);
-  const warning = plan.changes.length === 0 ? null : await check.forecast(footprint);
+  const warning = plan.changes.length === 0 ? null : await check.predictHistoryLoss(footprint);
   if (flags.has("dry-run") || plan.changes.length === 0) {
     if (warning !== null) await output.note(warning);
     const changes = plan.changes.map(({ key, kind }) => ({ key, kind }));
@@ -99,7 +99,7 @@ export async function rollback(
     check,
     measured,
     rollbacks: [{ prefix, to: plan.revision, until: revision }],
-    isOffered: true,
+    showsUndo: true,
     json: { ...source, restored, skipped, revision },
     text: [
       ...skipped.map(describeSkipped),
@@ -162,16 +162,16 @@ async function planOf(
   argument: string,
 ): Promise<Planned> {
   const { flags, context } = invocation;
-  const moment = momentIn(flags, "to");
-  const last = momentIn(flags, "until");
+  const when = revisionOrTimeIn(flags, "to");
+  const last = revisionOrTimeIn(flags, "until");
   const path = flags.get("from");
   const prefix = await prefixIn(client, argument, { isWrite: true });
   const target: Target = path !== undefined
     ? await (await import("./backup_source.ts"))
-      .backupSource({ invocation, client }, { path, prefix, moment })
-    : "revision" in moment!
-    ? moment
-    : await client.revisionAt(moment!);
+      .backupSource({ invocation, client }, { path, prefix, when })
+    : "revision" in when!
+    ? when
+    : await client.revisionAt(when!);
   const until = last === undefined ? undefined : await revisionAt(client, last);
   if (until !== undefined && until < target.revision && path === undefined) {
     throw new UsageError(

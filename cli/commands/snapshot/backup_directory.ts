@@ -74,7 +74,10 @@ export function timeOf({ takenAtMs }: ScheduledBackup): string {
  * Returns the error for a directory with backups of several stores, from which the operator must
  * choose.
  */
-export function severalStores(directory: string, stores: readonly StoreBackups[]): CommandFailure {
+export function severalStoresFailure(
+  directory: string,
+  stores: readonly StoreBackups[],
+): CommandFailure {
   const names = stores.map(({ name }) => name).sort().join(", ");
   const message =
     `Cannot choose a backup in "${directory}": It has backups of the stores ${names}; ` +
@@ -97,7 +100,7 @@ export class BackupChecker {
   }
 
   /** Returns the first of some backups whose checksum is right. */
-  async firstSound(backups: readonly ScheduledBackup[]): Promise<ScheduledBackup | null> {
+  async firstIntact(backups: readonly ScheduledBackup[]): Promise<ScheduledBackup | null> {
     for (const backup of backups) {
       try {
         await checkBackupFile(backup.path);
@@ -113,7 +116,7 @@ export class BackupChecker {
 }
 
 /** Returns the error for a directory in which every backup of the store is corrupt. */
-export function allDamaged(directory: string): CommandFailure {
+export function allCorruptFailure(directory: string): CommandFailure {
   const message =
     `Cannot use "${directory}": Each backup of the store is corrupt; try the backups on another host`;
   return new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });

@@ -5,10 +5,10 @@ import type { BackupSummary } from "@raftkv/storage/backup";
 import type { CliContext } from "../../context.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { checkBackup, describeNewer } from "./check_backup.ts";
-import { type SavedMachine, storeOrMachine } from "./saved_machine.ts";
+import { type OpaqueMachineState, storeOrCustomMachineRestorer } from "./saved_machine.ts";
 
 /** A backup in memory. */
-export interface LoadedBackup<Machine = KvStateMachine | SavedMachine> {
+export interface LoadedBackup<Machine = KvStateMachine | OpaqueMachineState> {
   readonly summary: BackupSummary;
   readonly machine: Machine;
 }
@@ -20,19 +20,19 @@ export interface LoadedBackup<Machine = KvStateMachine | SavedMachine> {
  * @throws {CommandFailure} if a newer release wrote it
  */
 export async function loadBackup(context: CliContext, path: string): Promise<LoadedBackup> {
-  const pieces = path === "-" ? context.stdin : await openStream(path);
-  return await loadBackupFrom(pieces, nameOf(path));
+  const chunks = path === "-" ? context.stdin : await openStream(path);
+  return await loadBackupFrom(chunks, nameOf(path));
 }
 
 /** Loads a backup from its bytes. `name` identifies the backup in errors. */
 export async function loadBackupFrom(
-  pieces: AsyncIterable<Uint8Array>,
+  chunks: AsyncIterable<Uint8Array>,
   name: string,
 ): Promise<LoadedBackup> {
   const store = new KvStateMachine();
   let machine: LoadedBackup["machine"] = store;
-  const sink = storeOrMachine(store.restorer(), (saved) => machine = saved);
-  const backup = await checkBackup(pieces, { name, sink });
+  const sink = storeOrCustomMachineRestorer(store.restorer(), (saved) => machine = saved);
+  const backup = await checkBackup(chunks, { name, sink });
   if (backup.kind === "decoded") return { summary: backup.summary, machine };
   throw new CommandFailure(
     `Cannot read backup "${name}": Its checksum is right, but only a newer release reads ` +
@@ -92,7 +92,7 @@ export function fileFailure(error: unknown, action: string): CommandFailure {
 }
 
 /** The warning that is printed for a backup that was saved with `--stale`. */
-export const STALE_MARK =
+export const STALE_WARNING =
   "possibly stale: saved without a majority, it may lack acknowledged writes";
 
 /** Returns the description of a backup as JSON. */
@@ -126,7 +126,7 @@ export function describeBackup(
     `of cluster ${clusterId}`,
     `written by ${nodeId} at ${new Date(takenAtMs).toISOString()}`,
     `revision ${revision}, entry ${last.index} of term ${last.term}`,
-    ...header.isStale ? [STALE_MARK] : [],
+    ...header.isStale ? [STALE_WARNING] : [],
     ...configuration.members.map(({ id, url }) => `member ${id} ${url}`),
     `SHA-256 ${sha256}`,
   ];

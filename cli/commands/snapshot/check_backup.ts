@@ -14,7 +14,7 @@ import {
 } from "@raftkv/storage/backup";
 
 /** The bytes of a backup. */
-export type Pieces = AsyncIterable<Uint8Array>;
+export type Chunks = AsyncIterable<Uint8Array>;
 
 type Checksums = Pick<BackupSummary, "digest" | "sha256">;
 
@@ -42,10 +42,10 @@ const DIGEST_BYTES = 32;
  * @throws {BackupDamagedError} if it is incomplete, changed, or not a backup
  * @throws {DecodeError} if its state has a known version and does not load
  */
-export async function checkBackup(pieces: Pieces, options: CheckOptions): Promise<CheckedBackup> {
-  const rest = pieces[Symbol.asyncIterator]();
+export async function checkBackup(chunks: Chunks, options: CheckOptions): Promise<CheckedBackup> {
+  const rest = chunks[Symbol.asyncIterator]();
   const start: Uint8Array[] = [];
-  async function* whole(): Pieces {
+  async function* whole(): Chunks {
     yield* start;
     yield* { [Symbol.asyncIterator]: () => rest };
   }
@@ -75,7 +75,7 @@ export function describeNewer({ kind, version }: NewerBackup): string {
     : `its header (format ${version}) and its state`;
 }
 
-async function checkState(pieces: Pieces, { name, sink }: CheckOptions): Promise<CheckedBackup> {
+async function checkState(chunks: Chunks, { name, sink }: CheckOptions): Promise<CheckedBackup> {
   let version: number | undefined;
   const unlessNewer = (decode: () => void) => {
     try {
@@ -85,7 +85,7 @@ async function checkState(pieces: Pieces, { name, sink }: CheckOptions): Promise
       version = error.newer.version;
     }
   };
-  const summary = await readBackup(pieces, {
+  const summary = await readBackup(chunks, {
     name,
     sink: {
       push: (bytes) => unlessNewer(() => sink.push(bytes)),
@@ -101,15 +101,15 @@ async function checkState(pieces: Pieces, { name, sink }: CheckOptions): Promise
  * Checks the one thing that all backup formats share: the file ends with the SHA-256 of the bytes
  * before it.
  */
-async function checkDigest(pieces: Pieces, name: string): Promise<Checksums> {
+async function checkDigest(chunks: Chunks, name: string): Promise<Checksums> {
   const hash = createHash("sha256");
   let tail: Uint8Array = new Uint8Array();
   let offsetBytes = 0;
-  for await (const piece of pieces) {
-    const bytes = concatBytes([tail, piece]);
+  for await (const chunk of chunks) {
+    const bytes = concatBytes([tail, chunk]);
     hash.update(bytes.subarray(0, -DIGEST_BYTES));
     tail = bytes.slice(-DIGEST_BYTES);
-    offsetBytes += piece.length;
+    offsetBytes += chunk.length;
   }
   const digest = tail.toHex();
   if (digest !== hash.copy().digest("hex")) {

@@ -6,11 +6,11 @@ import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { textTable } from "../../terminal/table.ts";
 import {
-  allDamaged,
+  allCorruptFailure,
   BackupChecker,
   describeStores,
   directoryOf,
-  severalStores,
+  severalStoresFailure,
   storeAmong,
   storesIn,
   timeOf,
@@ -36,10 +36,10 @@ async function printLatest(
   { directory, stores }: { readonly directory: string; readonly stores: readonly StoreBackups[] },
 ): Promise<void> {
   const store = storeToRestore(stores);
-  if (store === null) throw severalStores(directory, stores);
+  if (store === null) throw severalStoresFailure(directory, stores);
   const checker = new BackupChecker(invocation);
-  const backup = await checker.firstSound(store.backups.toReversed());
-  if (backup === null) throw allDamaged(directory);
+  const backup = await checker.firstIntact(store.backups.toReversed());
+  if (backup === null) throw allCorruptFailure(directory);
   await invocation.output.result({
     json: { ...backup, damaged: checker.damaged },
     text: backup.path,

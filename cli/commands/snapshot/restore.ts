@@ -10,10 +10,10 @@ import {
   jsonOfBackup,
   loadBackup,
   type LoadedBackup,
-  STALE_MARK,
+  STALE_WARNING,
 } from "./backup_file.ts";
 import { restoreBackup, REVISION_LEAP } from "./new_cluster.ts";
-import { SavedMachine } from "./saved_machine.ts";
+import { OpaqueMachineState } from "./saved_machine.ts";
 import { counted, countIn } from "../../parse/units.ts";
 
 type RestoreOption = "data" | "id" | "cluster" | "cluster-name" | "token" | "bump-revision";
@@ -79,7 +79,7 @@ export async function restore(
 function contentOf(
   machine: LoadedBackup["machine"],
 ): { readonly json: object; readonly text: string } {
-  if (!(machine instanceof SavedMachine)) {
+  if (!(machine instanceof OpaqueMachineState)) {
     return { json: { keys: machine.size }, text: counted(machine.size, "key") };
   }
   const { machineVersion } = machine;
@@ -94,8 +94,8 @@ function warningsOf({ summary: { header }, machine }: LoadedBackup): readonly st
   const takenAt = new Date(header.takenAtMs).toISOString();
   return [
     `the last revision kept is ${header.revision}, as of ${takenAt}; later writes may be gone`,
-    ...header.isStale ? [`the backup is ${STALE_MARK}`] : [],
-    ...!(machine instanceof SavedMachine) && machine.auth.isUsed
+    ...header.isStale ? [`the backup is ${STALE_WARNING}`] : [],
+    ...!(machine instanceof OpaqueMachineState) && machine.auth.isUsed
       ? [
         "tokens and roles are those of that time: tokens revoked since are valid again, and " +
         "newer ones are gone; check raftkv token list",

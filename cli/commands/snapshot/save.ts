@@ -10,9 +10,9 @@ import { type CliContext, OutputClosed, type Sink } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
-import { fileFailure, jsonOfBackup, STALE_MARK } from "./backup_file.ts";
-import { checkBackup, type CheckedBackup, describeNewer, type Pieces } from "./check_backup.ts";
-import { storeOrMachine } from "./saved_machine.ts";
+import { fileFailure, jsonOfBackup, STALE_WARNING } from "./backup_file.ts";
+import { checkBackup, type CheckedBackup, type Chunks, describeNewer } from "./check_backup.ts";
+import { storeOrCustomMachineRestorer } from "./saved_machine.ts";
 import { stopSignal } from "../../stop_signal.ts";
 
 /** Saves a backup from the first node that sends one. */
@@ -62,7 +62,7 @@ function reportOf(
       `saved revision ${revision} (entry ${last.index} of term ${last.term}, ` +
       `${summary.sizeBytes} bytes) to ${name}`,
       `of cluster ${clusterId}, from node ${nodeId}`,
-      ...isStale ? [STALE_MARK] : [],
+      ...isStale ? [STALE_WARNING] : [],
       checksum,
     ].join("\n"),
   };
@@ -71,7 +71,7 @@ function reportOf(
 const NO_MAJORITY: readonly KvErrorCode[] = ["no_leader", "timeout"];
 
 /** A node that sends nothing for this long during a backup has failed. */
-const SILENCE_MS_MAX = 30_000;
+const IDLE_MS_MAX = 30_000;
 
 const BYTES_PER_MB = 1_000_000;
 
@@ -80,7 +80,7 @@ interface Target {
   readonly kind: "new_file" | "old_file" | "stream";
   readonly name: string;
   /** Writes and verifies the backup. */
-  readonly write: (pieces: Pieces) => Promise<CheckedBackup>;
+  readonly write: (chunks: Chunks) => Promise<CheckedBackup>;
 }
 
 /**
@@ -93,7 +93,7 @@ async function targetOf(stdout: Sink, path: string): Promise<Target> {
       throw new UsageError("Cannot write a backup to a terminal: Pipe it, or name a file");
     }
     const name = "standard output";
-    const write = (pieces: Pieces) => verify(copied(pieces, (bytes) => stdout.write(bytes)), name);
+    const write = (chunks: Chunks) => verify(copied(chunks, (bytes) => stdout.write(bytes)), name);
     return { kind: "stream", name, write };
   }
   const found = await Deno.stat(path).catch(() => null);
@@ -101,14 +101,14 @@ async function targetOf(stdout: Sink, path: string): Promise<Target> {
     throw new UsageError(`Cannot write "${path}": It is a directory; name a file in it`);
   }
   if (found !== null && !found.isFile) {
-    return { kind: "stream", name: path, write: (pieces) => writeDevice(pieces, path) };
+    return { kind: "stream", name: path, write: (chunks) => writeDevice(chunks, path) };
   }
   const real = found === null ? path : await Deno.realPath(path);
   return {
     kind: found === null ? "new_file" : "old_file",
     name: path,
-    write: (pieces) =>
-      writeBackupFile(pieces, {
+    write: (chunks) =>
+      writeBackupFile(chunks, {
         path: real,
         draft: `${real}.partial`,
         verify: (written) => verify(written, path),
@@ -116,23 +116,26 @@ async function targetOf(stdout: Sink, path: string): Promise<Target> {
   };
 }
 
-async function writeDevice(pieces: Pieces, path: string): Promise<CheckedBackup> {
+async function writeDevice(chunks: Chunks, path: string): Promise<CheckedBackup> {
   using device = await Deno.open(path, { write: true });
   const write = async (bytes: Uint8Array) => {
     for (let at = 0; at < bytes.length;) at += await device.write(bytes.subarray(at));
   };
-  return await verify(copied(pieces, write), path);
+  return await verify(copied(chunks, write), path);
 }
 
-async function* copied(pieces: Pieces, write: (bytes: Uint8Array) => Promise<void>): Pieces {
-  for await (const piece of pieces) {
-    await write(piece);
-    yield piece;
+async function* copied(chunks: Chunks, write: (bytes: Uint8Array) => Promise<void>): Chunks {
+  for await (const chunk of chunks) {
+    await write(chunk);
+    yield chunk;
   }
 }
 
-function verify(pieces: Pieces, name: string): Promise<CheckedBackup> {
-  return checkBackup(pieces, { name, sink: storeOrMachine(new KvStateMachine().verifier()) });
+function verify(chunks: Chunks, name: string): Promise<CheckedBackup> {
+  return checkBackup(chunks, {
+    name,
+    sink: storeOrCustomMachineRestorer(new KvStateMachine().verifier()),
+  });
 }
 
 /** Writes the body to the target, with progress, until it ends or the program is asked to stop. */
@@ -146,10 +149,10 @@ async function receive(
   let bytes = 0;
   using stop = stopSignal(context);
   const stoppable = body.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), stop);
-  async function* counted(): Pieces {
-    for await (const piece of withoutSilence(stoppable)) {
-      yield piece;
-      bytes += piece.length;
+  async function* counted(): Chunks {
+    for await (const chunk of withIdleTimeout(stoppable)) {
+      yield chunk;
+      bytes += chunk.length;
       const elapsedMs = performance.now() - startedMs;
       const count = Math.floor(bytes / BYTES_PER_MB);
       painter.paint({ count, unit: "MB", bytes, bytesTotal: undefined, elapsedMs });
@@ -158,14 +161,14 @@ async function receive(
   try {
     return await target.write(counted());
   } catch (error) {
-    if (!stop.signal.aborted) throw explained(error, target);
+    if (!stop.signal.aborted) throw saveFailureOf(error, target);
     throw failure(`Stopped after ${bytes} bytes; nothing was saved`, "interrupted");
   } finally {
     await painter.clear();
   }
 }
 
-function explained(error: unknown, { name }: Target): unknown {
+function saveFailureOf(error: unknown, { name }: Target): unknown {
   if (error instanceof DecodeError) {
     const message = `Cannot save a backup that would not load: ${error.reason}`;
     return new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });
@@ -177,14 +180,14 @@ function explained(error: unknown, { name }: Target): unknown {
     : error;
 }
 
-async function* withoutSilence(body: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* withIdleTimeout(body: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const reader = body.getReader();
   try {
     for (;;) {
       const { promise: silence, reject } = Promise.withResolvers<never>();
       const timer = setTimeout(
         () => reject(failure("The node stopped sending before the end", "timeout")),
-        SILENCE_MS_MAX,
+        IDLE_MS_MAX,
       );
       const { done, value } = await Promise.race([reader.read(), silence])
         .finally(() => clearTimeout(timer));

@@ -17,7 +17,7 @@ import type { StateRestorer } from "@raftkv/core/replica";
  * The undecoded state of a program's own state machine, from a backup. It has those methods of
  * `KvStateMachine` that a restore needs.
  */
-export class SavedMachine {
+export class OpaqueMachineState {
   #snapshot: MachineSnapshot;
 
   constructor(snapshot: MachineSnapshot) {
@@ -73,15 +73,15 @@ export class SavedMachine {
  * Returns a restorer that passes a snapshot on to `store`. If the first bytes show a program's own
  * state machine instead, it reads that and calls `onMachine`.
  */
-export function storeOrMachine(
+export function storeOrCustomMachineRestorer(
   store: StateRestorer,
-  onMachine: (machine: SavedMachine) => void = () => {},
+  onMachine: (machine: OpaqueMachineState) => void = () => {},
 ): StateRestorer {
   let start: Uint8Array = new Uint8Array();
   let chosen: StateRestorer | null = null;
   const choose = () => {
     chosen = isMachineSnapshot(start)
-      ? machineSnapshotReader((snapshot) => onMachine(new SavedMachine(snapshot)))
+      ? machineSnapshotReader((snapshot) => onMachine(new OpaqueMachineState(snapshot)))
       : store;
     chosen.push(start);
     return chosen;

@@ -33,7 +33,7 @@ export interface SyncPlan extends SyncGoal {
    * Without `--delete`, the keys that the source lacks but that even `--delete` would skip, such as
    * locks.
    */
-  readonly foreign: readonly string[];
+  readonly extraSkipped: readonly string[];
   /** Whether the writes fit into one transaction. */
   readonly isAtomic: boolean;
   /** Whether a key of the source differs, or a key is to be deleted. */
@@ -82,7 +82,7 @@ export async function planSync(
     changes,
     skipped: mayDelete ? spared : skippedFiles,
     extra: mayDelete ? [] : deletions.filter((key) => !leftOut.has(key)),
-    foreign: mayDelete ? [] : spared.map(({ key }) => key).filter((key) => !wanted.has(key)),
+    extraSkipped: mayDelete ? [] : spared.map(({ key }) => key).filter((key) => !wanted.has(key)),
     isAtomic: changes.every((change) => transaction.maybeAdd(change)) &&
       transaction.size <= TRANSACTION.sizeMax,
     hasDifference: changes.length > 0 || skippedFiles.length > 0,

@@ -9,9 +9,9 @@ import { CommandFailure } from "../../failures.ts";
 import { asksToDelete, checkDeletions } from "../../parse/deletion_flags.ts";
 import { counted, countIn } from "../../parse/units.ts";
 import { canAnswer, confirm } from "../../terminal/confirm.ts";
-import { forecastOf } from "./forecast.ts";
+import { predictSync } from "./prediction.ts";
 import { partsOf, planSync, type SyncGoal } from "./plan.ts";
-import { describeSkipped, extraWarnings, leftAloneOf, showPlan } from "./show.ts";
+import { describeSkipped, extraWarnings, showPlan, unchangedKeysJsonOf } from "./show.ts";
 import { readSource } from "./source.ts";
 import { undoWarning } from "./undo.ts";
 import { SyncWriter } from "./write.ts";
@@ -29,26 +29,26 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const plan = await planSync(goal, { client, stderr });
   const shown = await showPlan(invocation, { client, plan });
-  const forecast = plan.changes.length === 0
+  const prediction = plan.changes.length === 0
     ? null
-    : await forecastOf(plan, { client, check: await UndoCheck.begin(invocation, client) });
+    : await predictSync(plan, { client, check: await UndoCheck.begin(invocation, client) });
   const isDry = flags.has("dry-run") || flags.has("check");
   const warnings = [
     ...goal.source.warnings,
     ...extraWarnings(invocation, plan),
-    isDry ? forecast?.refusal?.reason : null,
-    ...forecast?.warnings ?? [],
+    isDry ? prediction?.refusal?.reason : null,
+    ...prediction?.warnings ?? [],
   ].filter((warning) => typeof warning === "string");
   for (const warning of warnings) await output.note(warning);
   const { deletions } = partsOf(plan);
   // A dry run fails too, so that a change which exceeds `--max-delete` is caught in review, before
   // it is merged.
   checkDeletions(deletions.map(({ key }) => key), { deletionsMax, unit: "key" });
-  if (isDry || forecast === null) {
+  if (isDry || prediction === null) {
     if (output.isJson) await output.result({ json: { ...shown, warnings, written: 0 }, text: "" });
     return flags.has("check") && plan.hasDifference ? EXIT.failed : EXIT.ok;
   }
-  const { refusal, phases, measured } = forecast;
+  const { refusal, phases, measured } = prediction;
   if (refusal !== null) throw new CommandFailure(`Nothing was changed: ${refusal.reason}`, refusal);
   // A script continues, unless it would delete without --yes.
   if (canAnswer(invocation) || deletions.length > 0) {
@@ -73,8 +73,8 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
     check,
     measured,
     rollbacks: [{ prefix: goal.source.prefix, to, until }],
-    isOffered: !hasOtherWriter,
-    json: { ...shown, ...leftAloneOf(last), warnings, written, revision: until },
+    showsUndo: !hasOtherWriter,
+    json: { ...shown, ...unchangedKeysJsonOf(last), warnings, written, revision: until },
     text: [
       ...last.skipped.slice(plan.skipped.length).map(describeSkipped),
       `changed ${counted(written, "key")} ${plan.isAtomic ? "at" : "up to"} revision ${until}`,

@@ -37,7 +37,7 @@ export async function showPlan(
     const listed = shown.map(({ key, kind, before, after }) => (
       { key, kind, before: before && jsonOf(before), after: after && jsonOf(after) }
     ));
-    return { changes: listed, ...leftAloneOf(plan), atomic: isAtomic, revision };
+    return { changes: listed, ...unchangedKeysJsonOf(plan), atomic: isAtomic, revision };
   }
   const count = (kind: RollbackChange["kind"]) => changes.filter((one) => one.kind === kind).length;
   await output.write([
@@ -85,18 +85,20 @@ async function oldValuesOf(client: Client, plan: SyncPlan): Promise<Map<string, 
 /** Returns the warnings about the keys that the source lacks, and that stay without `--delete`. */
 export function extraWarnings(
   { output }: Invocation,
-  { source, extra, foreign }: SyncPlan,
+  { source, extra, extraSkipped }: SyncPlan,
 ): string[] {
   // Without a separator, --delete is refused, and the other keys may be anybody's.
   if (!endsInSeparator(source.prefix)) return [];
-  return Object.entries({ delete: extra, skip: foreign }).flatMap(([fate, keys]) => {
-    const warning = `the source lacks ${counted(keys.length, "key")}, which --delete would ${fate}`;
+  return Object.entries({ delete: extra, skip: extraSkipped }).flatMap(([effect, keys]) => {
+    const warning = `the source lacks ${
+      counted(keys.length, "key")
+    }, which --delete would ${effect}`;
     // JSON has a field with all of the names.
     return keys.length === 0 ? [] : output.isJson ? warning : `${warning}: ${namesOf(keys)}`;
   });
 }
 
 /** Returns the fields of the JSON result that list the keys which a sync leaves unchanged. */
-export function leftAloneOf({ skipped, extra, foreign }: SyncPlan): object {
-  return { skipped, extra: extra.length, extraKeys: [...extra, ...foreign] };
+export function unchangedKeysJsonOf({ skipped, extra, extraSkipped }: SyncPlan): object {
+  return { skipped, extra: extra.length, extraKeys: [...extra, ...extraSkipped] };
 }

@@ -4,7 +4,7 @@ import type { Client } from "@raftkv/client";
 import { nullIfFailed } from "../../bulk/undo_check.ts";
 import type { SyncPlan } from "./plan.ts";
 import { namesOf } from "../../terminal/names.ts";
-import type { Synced } from "./write.ts";
+import type { SyncResult } from "./write.ts";
 
 /**
  * Returns a warning if undoing the sync would also revert writes by other clients; null if it would
@@ -12,11 +12,11 @@ import type { Synced } from "./write.ts";
  */
 export async function undoWarning(
   client: Client,
-  { plan, synced: { to, until, last, hasOtherWriter } }: { plan: SyncPlan; synced: Synced },
+  { plan, synced: { to, until, last, hasOtherWriter } }: { plan: SyncPlan; synced: SyncResult },
 ): Promise<string | null> {
   // Any other write to a key that the sync does not leave alone was a conflict.
-  const leavesAlone = [plan, last].some(({ skipped, extra, foreign }) =>
-    skipped.length + extra.length + foreign.length > 0
+  const leavesAlone = [plan, last].some(({ skipped, extra, extraSkipped }) =>
+    skipped.length + extra.length + extraSkipped.length > 0
   );
   if (plan.isAtomic || hasOtherWriter || !leavesAlone) return null;
   const undo = await client.planRollback({ prefix: plan.source.prefix, to, until })

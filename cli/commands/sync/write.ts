@@ -20,14 +20,14 @@ import { runInterruptible } from "../../bulk/interruptible.ts";
 import { nullIfFailed } from "../../bulk/undo_check.ts";
 import type { Invocation } from "../../command.ts";
 import { EXIT } from "../../exit_code.ts";
-import { clauseOf, CommandFailure } from "../../failures.ts";
+import { CommandFailure, reasonWithoutFullStop } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
 import { printableKey } from "../../terminal/printable.ts";
-import type { Forecast } from "./forecast.ts";
+import type { SyncPrediction } from "./prediction.ts";
 import { planSync, type SyncPlan, TRANSACTION } from "./plan.ts";
 
 /** The result of a successful sync. */
-export interface Synced {
+export interface SyncResult {
   /** The number of keys that the sync wrote or deleted. */
   readonly written: number;
   /** The last revision before the writes of the sync. */
@@ -62,11 +62,11 @@ export class SyncWriter {
    *
    * @throws {CommandFailure} if it stops early, or another writer keeps the prefix from being equal
    */
-  write(phases: Forecast["phases"]): Promise<Synced> {
+  write(phases: SyncPrediction["phases"]): Promise<SyncResult> {
     return this.#plan.isAtomic ? this.#writeAtOnce() : this.#writeInParts(phases);
   }
 
-  async #writeAtOnce(): Promise<Synced> {
+  async #writeAtOnce(): Promise<SyncResult> {
     const guarded = await this.#commitIfPrefixIsUnchanged();
     if (guarded !== null) return this.#synced(guarded, this.#plan);
     // The prefix is too large to compare, or has changed, perhaps only in keys that are left alone.
@@ -90,7 +90,7 @@ export class SyncWriter {
     return this.#client.diff({ prefix, from, revision, limit: 1 }).catch(nullIfFailed);
   }
 
-  async #writeInParts(phases: Forecast["phases"]): Promise<Synced> {
+  async #writeInParts(phases: SyncPrediction["phases"]): Promise<SyncResult> {
     const { source: { prefix }, changes: { length: total } } = this.#plan;
     // The undo must not reach back to what others wrote while a person read the plan.
     const { revision: to } = await this.#client.listKeys({ prefix, limit: 1 });
@@ -138,12 +138,12 @@ export class SyncWriter {
       if (error instanceof CommandFailure) return error;
       // Once another client has written a planned key, advise no rollback, which would revert that
       // write too.
-      const message = `${clauseOf(error)}; run it again`;
+      const message = `${reasonWithoutFullStop(error)}; run it again`;
       throw this.#written < done ? new CommandFailure(message, { code: "incomplete" }) : error;
     }
   }
 
-  #synced(revision: number, last: SyncPlan): Synced {
+  #synced(revision: number, last: SyncPlan): SyncResult {
     const written = this.#written;
     return { written, to: revision - 1, until: revision, hasOtherWriter: written === 0, last };
   }
@@ -164,7 +164,9 @@ export class SyncWriter {
         whenCount({ prefix }).is("=", count),
       ]);
     } catch (error) {
-      if (error instanceof KvError && BEYOND_COMPARISON.includes(error.code)) return null;
+      if (error instanceof KvError && PREFIX_COMPARISON_ERROR_CODES.includes(error.code)) {
+        return null;
+      }
       throw error;
     }
   }
@@ -214,7 +216,8 @@ export class SyncWriter {
     const { stderr } = this.#invocation.context;
     const plan = await planSync(this.#plan, { client: this.#client, stderr }).catch((error) => {
       if (this.#written === 0) throw error;
-      const message = `${this.#summary()}, but cannot verify the result: ${clauseOf(error)}; ` +
+      const message =
+        `${this.#summary()}, but cannot verify the result: ${reasonWithoutFullStop(error)}; ` +
         "run it again";
       throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
     });
@@ -261,4 +264,8 @@ function roundsOf(phase: readonly RollbackChange[]): RollbackChange[][] {
 }
 
 /** The error codes that mean that a transaction cannot compare the whole prefix. */
-const BEYOND_COMPARISON: readonly string[] = ["range_too_large", "body_too_large", "compacted"];
+const PREFIX_COMPARISON_ERROR_CODES: readonly string[] = [
+  "range_too_large",
+  "body_too_large",
+  "compacted",
+];

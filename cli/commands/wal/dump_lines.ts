@@ -57,14 +57,14 @@ export function describeSegment({ name, sizeBytes, condition, content, damage }:
 }
 
 /** Returns, as JSON, the prediction of what a node would do if it started on the directory. */
-export function jsonOfOutlook(outlook: OpenForecast): unknown {
+export function jsonOfExpectedStart(outlook: OpenForecast): unknown {
   if (outlook.kind !== "refused") return outlook;
   const { name, message } = outlook.error;
   return { kind: outlook.kind, error: name, message };
 }
 
 /** Returns, as lines of text, the prediction of what a node would do if it started on the directory. */
-export function describeOutlook(outlook: OpenForecast): readonly string[] {
+export function describeExpectedStart(outlook: OpenForecast): readonly string[] {
   switch (outlook.kind) {
     case "empty":
       return ["Empty: a node would start a new log"];

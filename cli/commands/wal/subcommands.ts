@@ -14,13 +14,13 @@ import { UsageError } from "../../failures.ts";
 import { hasLog, nodesBelow } from "../cluster/node_directories.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import {
+  describeExpectedStart,
   describeItem,
-  describeOutlook,
   describeOwner,
   describeSegment,
   describeSnapshot,
+  jsonOfExpectedStart,
   jsonOfItem,
-  jsonOfOutlook,
 } from "./dump_lines.ts";
 
 const verifier = () => new KvStateMachine().verifier();
@@ -53,7 +53,7 @@ export async function verify({ output, context }: Invocation, path: string): Pro
   const report = await withFence(await inspectDirectory(path, { onProgress, verifier }));
   await painter.clear();
   await output.result({
-    json: { ...report, outlook: jsonOfOutlook(report.outlook) },
+    json: { ...report, outlook: jsonOfExpectedStart(report.outlook) },
     text: describe(report),
   });
   return report.isDamaged ? EXIT.damaged : EXIT.ok;
@@ -94,7 +94,7 @@ function describe(report: DirectoryReport): string {
     ...snapshots.map(describeSnapshot),
     ...segments.map(describeSegment),
     ...otherNames.map((name) => `${name}  not checked`),
-    ...describeOutlook(outlook),
+    ...describeExpectedStart(outlook),
     isNewer ? "written by a later release" : isDamaged ? "DAMAGED" : "sound",
   ].join("\n");
 }

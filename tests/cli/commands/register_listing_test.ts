@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import { setImmediate } from "node:timers/promises";
 import { assertEquals } from "@std/assert";
 import { checkUntil } from "../../../cli/commands/register/check.ts";
-import { Listing } from "../../../cli/commands/register/listing.ts";
+import { RegisteredKey } from "../../../cli/commands/register/registered_key.ts";
 import { anyAborted } from "../../../cli/stop_signal.ts";
 import { Ports } from "../../support/harness/ports.ts";
 
@@ -15,7 +15,7 @@ class Stage {
   /** Each deletion waits for it. */
   outage = Promise.resolve();
 
-  readonly listing = new Listing(() => {
+  readonly listing = new RegisteredKey(() => {
     this.isListed = true;
     return Promise.resolve({ close: () => this.outage.then(() => void (this.isListed = false)) });
   }, (durationMs, signal) =>
@@ -78,7 +78,7 @@ async function verdictsOf(url: string, goesOn: (checks: number) => boolean): Pro
   let isServing = false;
   await checkUntil(end.signal, {
     url: new URL(url),
-    listing: { setServing: (verdict) => isServing = verdict },
+    registeredKey: { setServing: (verdict) => isServing = verdict },
     tell() {},
     wait() {
       if (!goesOn(verdicts.push(isServing))) end.abort();

@@ -4,7 +4,7 @@ import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { ConfigError, loadNodeConfig, NODE_SETTINGS } from "@raftkv/server";
 import { UsageError } from "../../../cli/failures.ts";
-import { parseMoment } from "../../../cli/parse/moment.ts";
+import { parseRevisionOrTime } from "../../../cli/parse/revision_or_time.ts";
 import { parseDays } from "../../../cli/parse/units.ts";
 import { until } from "../../support/harness/until.ts";
 import { FakeSurroundings, raftkv } from "../fake_surroundings.ts";
@@ -12,16 +12,16 @@ import { withNode } from "../in_process_node.ts";
 
 /** A Tuesday, an hour ahead of UTC. */
 const now = Temporal.ZonedDateTime.from("2027-01-05T15:00[Europe/Berlin]");
-const parse = (text: string) => parseMoment(text, "--at", { now });
+const parse = (text: string) => parseRevisionOrTime(text, "--at", { now });
 
-Deno.test("parseMoment accepts a revision or a relative time such as 2 days ago", () => {
+Deno.test("parseRevisionOrTime accepts a revision or a relative time such as 2 days ago", () => {
   assertEquals([parse("12"), parse("now")], [{ revision: 12 }, { agoMs: 0 }]);
   for (const text of ["48h", "2 days", "2  days ago", "-2d", "now-2d", "now - 2d", "1d24h"]) {
     assertEquals(parse(text), { agoMs: 172_800_000 }, text);
   }
 });
 
-Deno.test("parseMoment accepts dates and times in common formats", () => {
+Deno.test("parseRevisionOrTime accepts dates and times in common formats", () => {
   const spellings = {
     "2027-01-04T09:30:00Z": [
       "2027-01-04T09:30:00.000Z|2027-01-04 04:30-05:00|20270104T093000Z|2027-01-04T10:30",
@@ -43,7 +43,7 @@ Deno.test("parseMoment accepts dates and times in common formats", () => {
   }
 });
 
-Deno.test("parseMoment rejects an ambiguous or invalid time and lists the accepted formats", () => {
+Deno.test("parseRevisionOrTime rejects an ambiguous or invalid time and lists the accepted formats", () => {
   const faults = {
     "either order": "01/04/2027|4.1.2027|4.1.27 10:30|1/4",
     "skip or repeat": "2026-10-25 02:30|2026-03-29T02:30",

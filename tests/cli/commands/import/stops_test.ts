@@ -7,7 +7,7 @@ import { setImmediate } from "node:timers/promises";
 import { EtcdCopy } from "../../../../cli/commands/import/etcd_copy.ts";
 import type { EtcdSource } from "../../../../cli/etcd/source.ts";
 import type { EtcdTarget } from "../../../../cli/etcd/target.ts";
-import { CommandFailure, isInDoubt } from "../../../../cli/failures.ts";
+import { CommandFailure, hasUnknownOutcome } from "../../../../cli/failures.ts";
 import { counted } from "../../../../cli/parse/units.ts";
 import { ETCD_ERRORS } from "../../../../server/etcd/protocol/status.ts";
 import { Ports } from "../../../support/harness/ports.ts";
@@ -97,5 +97,9 @@ Deno.test("EtcdCopy waits for the concurrent writes of all leases before it repo
     },
   } as unknown as EtcdTarget;
   const copy = new EtcdCopy(source, { target, onStored() {} });
-  assertEquals([await copy.run(1, 0).catch(isInDoubt), copy.stored, copy.unknown], [true, 1, 1]);
+  assertEquals([await copy.run(1, 0).catch(hasUnknownOutcome), copy.stored, copy.unknown], [
+    true,
+    1,
+    1,
+  ]);
 });

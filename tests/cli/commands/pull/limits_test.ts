@@ -91,7 +91,7 @@ Deno.test("on a case-insensitive file system, planPull skips colliding keys and 
   const target = {
     folder: folder.path,
     isExcluded: () => false,
-    isSpared: () => false,
+    isProtected: () => false,
     mayDelete: true,
   };
   const { skipped, deletions } = planPull(keys, { ...target, ignoresCase: () => true });

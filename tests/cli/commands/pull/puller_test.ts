@@ -23,7 +23,7 @@ function watcherOf({ folder, runProgram }: Pick<Reloads, "folder" | "runProgram"
     mayDelete: true,
     deletionsMax: Infinity,
     isExcluded: (name) => name === "excluded",
-    isSpared: () => false,
+    isProtected: () => false,
     isDry: false,
     isRaw: false,
   };

@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import type { HealthAnswer } from "@raftkv/client";
-import { Lineage } from "../../../../cli/commands/pull/deletion_guards.ts";
+import { StoreReplacementDetector } from "../../../../cli/commands/pull/deletion_guards.ts";
 import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { until } from "../../../support/harness/until.ts";
 import { heavy } from "../../../support/heavy.ts";
@@ -81,7 +81,7 @@ Deno.test(
   },
 );
 
-Deno.test("Lineage detects a store that restarted empty by its id or a lower revision, but does not flag a restore", async () => {
+Deno.test("StoreReplacementDetector detects a store that restarted empty by its id or a lower revision, but does not flag a restore", async () => {
   const cases: [states: [storeId: string | undefined, revision: number][], breaks: boolean][] = [
     [[["a", 5], ["a", 6]], false],
     [[[undefined, 1], ["a", 2]], false],
@@ -92,10 +92,12 @@ Deno.test("Lineage detects a store that restarted empty by its id or a lower rev
   ];
   for (const [states, breaks] of cases) {
     const stores = states.map(([storeId]) => ({ clusterId: "c", storeId }) as HealthAnswer);
-    const lineage = new Lineage({ health: () => Promise.resolve(stores.shift()!) });
+    const lineage = new StoreReplacementDetector({
+      health: () => Promise.resolve(stores.shift()!),
+    });
     const { signal } = new AbortController();
     const found = [];
-    for (const [, revision] of states) found.push(await lineage.breaksAt({ revision }, signal));
+    for (const [, revision] of states) found.push(await lineage.isReplacedAt({ revision }, signal));
     assertEquals(found, [false, breaks], `${states}`);
   }
 });

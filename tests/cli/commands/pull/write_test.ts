@@ -3,7 +3,7 @@
 import { dirname } from "node:path";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { RawValue } from "@raftkv/client";
-import { OwnFiles } from "../../../../cli/commands/pull/own_files.ts";
+import { WorkFiles } from "../../../../cli/commands/pull/work_files.ts";
 import { planPull } from "../../../../cli/commands/pull/plan.ts";
 import { writePlan } from "../../../../cli/commands/pull/write.ts";
 import { CommandFailure } from "../../../../cli/failures.ts";
@@ -18,11 +18,11 @@ function planned(folder: string, names: readonly string[]) {
   const target = {
     folder,
     isExcluded: () => false,
-    isSpared: () => false,
+    isProtected: () => false,
     mayDelete: true,
     ignoresCase: () => false,
   };
-  const own = new OwnFiles({ folder, prefix: "p/" });
+  const own = new WorkFiles({ folder, prefix: "p/" });
   const stop = new AbortController();
   const options = { folder, own, hasCommand: true, signal: stop.signal };
   return { plan: planPull(keys, target), options, own, stop };
@@ -69,7 +69,7 @@ Deno.test("pull removes temporary files left by a killed pull, but not those of 
     using folder = folderOf({ "sub/a": "1" });
     for (const prefix of ["p/", "other/"]) {
       Deno.writeTextFileSync(
-        new OwnFiles({ folder: folder.path, prefix }).stagedPath("sub"),
+        new WorkFiles({ folder: folder.path, prefix }).stagedPath("sub"),
         prefix,
       );
     }

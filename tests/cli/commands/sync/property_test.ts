@@ -6,9 +6,9 @@ import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { type Client, KvError, rawJson } from "@raftkv/client";
 import { UndoCheck } from "../../../../cli/bulk/undo_check.ts";
 import type { Invocation } from "../../../../cli/command.ts";
-import { forecastOf } from "../../../../cli/commands/sync/forecast.ts";
+import { predictSync } from "../../../../cli/commands/sync/prediction.ts";
 import { planSync, type SyncGoal } from "../../../../cli/commands/sync/plan.ts";
-import { type Synced, SyncWriter } from "../../../../cli/commands/sync/write.ts";
+import { type SyncResult, SyncWriter } from "../../../../cli/commands/sync/write.ts";
 import { CommandFailure } from "../../../../cli/failures.ts";
 import { Output } from "../../../../cli/terminal/output.ts";
 import { Streams } from "../../../../cli/terminal/streams.ts";
@@ -30,7 +30,7 @@ type State = ReadonlyMap<string, string>;
 /** The end of one sync: its result, or the code of its failure. */
 interface Outcome {
   readonly goal: SyncGoal;
-  readonly result: Synced | string;
+  readonly result: SyncResult | string;
 }
 
 /** One race for a prefix. */
@@ -91,7 +91,7 @@ class Round {
       const plan = await planSync(goal, { client, stderr: context.stderr });
       if (plan.changes.length === 0) return "equal";
       const check = await UndoCheck.begin(invocation, client);
-      const { phases } = await forecastOf(plan, { client, check });
+      const { phases } = await predictSync(plan, { client, check });
       await this.#pause();
       if (isInterrupted) this.#interruptWrites(context);
       return await new SyncWriter(invocation, { client, plan }).write(phases).catch((error) => {
@@ -172,8 +172,8 @@ class Round {
 function judge({ goal, result }: Outcome, states: ReadonlyMap<number, State>): void {
   if (typeof result === "string") return;
   const wanted = new Map(goal.source.entries.map(({ key, raw }) => [key, raw.json]));
-  const { skipped, extra, foreign } = result.last;
-  const named = new Set([...skipped.map(({ key }) => key), ...extra, ...foreign]);
+  const { skipped, extra, extraSkipped } = result.last;
+  const named = new Set([...skipped.map(({ key }) => key), ...extra, ...extraSkipped]);
   const isEqual = (state: State) =>
     [...wanted.keys(), ...state.keys()].every((key) =>
       state.get(key) === wanted.get(key) || named.has(key)

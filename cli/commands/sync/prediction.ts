@@ -1,7 +1,7 @@
 // Predicts what would stop the writes of a sync halfway, and chooses their order.
 
 import type { Client, RollbackChange } from "@raftkv/client";
-import { type Measured, measureRollback } from "../../bulk/footprints.ts";
+import { type ChangeEstimate, measureRollback } from "../../bulk/footprints.ts";
 import { NOT_ATOMIC } from "../../bulk/report.ts";
 import type { UndoCheck } from "../../bulk/undo_check.ts";
 import { printableKey } from "../../terminal/printable.ts";
@@ -12,11 +12,11 @@ import { emptyFolderWarning } from "./warnings.ts";
  * What a sync predicts before it writes: whether it would fail, what to warn about, and the order
  * of its writes.
  */
-export interface Forecast {
+export interface SyncPrediction {
   /** The reason why the sync must not begin; null if it may. */
   readonly refusal: { readonly reason: string; readonly code: string } | null;
   readonly warnings: readonly string[];
-  readonly measured: Measured;
+  readonly measured: ChangeEstimate;
   /** The changes of a plan that is not atomic. Each phase begins once the one before has succeeded. */
   readonly phases: readonly (readonly RollbackChange[])[];
 }
@@ -28,10 +28,10 @@ const DELETES_FIRST = "the quota has no room for the new keys beside the old one
  * Checks a plan that has changes against the permissions, the quota and the history, and orders its
  * writes.
  */
-export async function forecastOf(
+export async function predictSync(
   plan: SyncPlan,
   { client, check }: { readonly client: Client; readonly check: UndoCheck },
-): Promise<Forecast> {
+): Promise<SyncPrediction> {
   const measured = await measureRollback(client, plan.changes);
   const { footprint } = measured;
   if (footprint !== null && plan.isAtomic) footprint.revisions = 1;
@@ -51,7 +51,7 @@ export async function forecastOf(
     plan.isAtomic ? null : NOT_ATOMIC,
     deletesFirst ? DELETES_FIRST : null,
     check.quotaWarning(footprint),
-    await check.forecast(footprint),
+    await check.predictHistoryLoss(footprint),
   ].filter((warning) => warning !== null);
   const phases = deletesFirst ? [deletions, puts] : [puts, deletions];
   return { refusal, warnings, measured, phases: phases.filter(({ length }) => length > 0) };

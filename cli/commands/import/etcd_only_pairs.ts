@@ -13,14 +13,14 @@ const JSON_BYTES_MAX = 1_500_000;
 
 /** Whether an import writes a pair through etcd's API. Only exports of stores have such pairs. */
 export function needsEtcdApi(pair: Pair, format: Format): boolean {
-  return (format === "raftkv" || format === "etcd") && beyondLimits(pair) !== null;
+  return (format === "raftkv" || format === "etcd") && asEtcdOnlyPair(pair) !== null;
 }
 
 /**
  * Converts a pair that only etcd's API can store. Returns null if the native API accepts the pair,
  * or if neither API does.
  */
-export function beyondLimits({ key: name, value: raw }: Pair): EtcdPair | null {
+export function asEtcdOnlyPair({ key: name, value: raw }: Pair): EtcdPair | null {
   // UTF-8 takes at most three bytes for each UTF-16 code unit.
   const isSmall = 3 * name.length <= LIMITS.keyBytesMax &&
     3 * raw.json.length <= LIMITS.valueBytesMax;

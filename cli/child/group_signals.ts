@@ -16,7 +16,7 @@ while trapped=; do
 done`;
 
 /** How long to wait for a sender that signals one process after another, as systemd does. */
-const SENDER_MS = 50;
+const SENDER_DELAY_MS = 50;
 /** A parent such as `deno task` gets the group's signal too, and repeats it within this time. */
 const REPEAT_MS = 250;
 const RESPONSE_MS_MAX = 1_000;
@@ -25,10 +25,10 @@ const RESPONSE_MS_MAX = 1_000;
  * An idle shell in this process's group that reports the signals it receives. A signal that reaches
  * it was sent to the whole group. If the shell cannot run, no signal counts as seen.
  */
-export class Witness implements AsyncDisposable {
+export class GroupSignalDetector implements AsyncDisposable {
   readonly #seenAtMs = new Map<Deno.Signal, number>();
   /** The probes (input lines) that the shell has not yet acknowledged with a dot, oldest first. */
-  readonly #questions: AbortController[] = [];
+  readonly #probes: AbortController[] = [];
   readonly #ended = new AbortController();
   #input: WritableStreamDefaultWriter<Uint8Array> | undefined;
 
@@ -46,13 +46,13 @@ export class Witness implements AsyncDisposable {
 
   /** Waits until the shell has reported the signals that are on their way. */
   async settle(): Promise<void> {
-    await pause(SENDER_MS, this.#ended.signal);
+    await pause(SENDER_DELAY_MS, this.#ended.signal);
     if (this.#ended.signal.aborted) return;
     // The shell runs its traps before it responds, however busy the machine is.
-    const question = new AbortController();
-    this.#questions.push(question);
+    const probe = new AbortController();
+    this.#probes.push(probe);
     this.#input?.write(new TextEncoder().encode("\n")).catch(() => {});
-    await pause(RESPONSE_MS_MAX, AbortSignal.any([question.signal, this.#ended.signal]));
+    await pause(RESPONSE_MS_MAX, AbortSignal.any([probe.signal, this.#ended.signal]));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -74,7 +74,7 @@ export class Witness implements AsyncDisposable {
     this.#input = shell.stdin.getWriter();
     for await (const text of shell.stdout.pipeThrough(new TextDecoderStream())) {
       for (const mark of text) {
-        if (mark === ".") this.#questions.shift()?.abort();
+        if (mark === ".") this.#probes.shift()?.abort();
         else this.#seenAtMs.set(signals[Number(mark)]!, performance.now());
       }
     }

@@ -11,17 +11,18 @@ import { parseCount } from "./units.ts";
  * The value of a `WHEN` argument: a revision, a duration before now, or a time in milliseconds
  * since 1970.
  */
-export type Moment =
+export type RevisionOrTime =
   | { readonly revision: number }
   | { readonly agoMs: number }
   | { readonly timeMs: number };
 
-const FORMS = "a revision (1200), a time ago (10m, 1h30m, '2 days ago'), a time of today (09:30, " +
+const WHEN_FORMATS =
+  "a revision (1200), a time ago (10m, 1h30m, '2 days ago'), a time of today (09:30, " +
   "2pm), a day (yesterday, 2027-01-04), both ('yesterday 14:30', 2027-01-04T09:30:00Z), or now";
 
 /** A paragraph for the help of commands that take a `WHEN` argument. */
-export const MOMENT_HELP: string =
-  `WHEN is ${FORMS}. A day alone means its start. A time without a zone is local.`;
+export const WHEN_HELP: string =
+  `WHEN is ${WHEN_FORMATS}. A day alone means its start. A time without a zone is local.`;
 
 /**
  * Parses a revision or time. A bare number is a revision. Ambiguous times are refused:
@@ -32,11 +33,11 @@ export const MOMENT_HELP: string =
  * @param options `now`: the present in the user's zone; that of this machine if not given.
  * @throws {UsageError} if the text is invalid or ambiguous
  */
-export function parseMoment(
+export function parseRevisionOrTime(
   given: string,
   name: string,
   { now }: { readonly now?: Temporal.ZonedDateTime } = {},
-): Moment {
+): RevisionOrTime {
   const text = given.trim().replace(/\s+/g, " ");
   if (/^\d+$/.test(text)) return { revision: parseCount(text, name, { min: 1 }) };
   if (/^@\d{1,11}$/.test(text)) return { timeMs: Number(text.slice(1)) * 1_000 };
@@ -45,7 +46,7 @@ export function parseMoment(
   const time = parseTime(text, now ?? Temporal.Now.zonedDateTimeISO());
   if (time !== null && "timeMs" in time && time.timeMs >= 0) return time;
   const fault = time !== null && "fault" in time ? `${time.fault}. ` : "";
-  throw new UsageError(`Cannot read ${name}: ${fault}Expected ${FORMS}: "${given}"`);
+  throw new UsageError(`Cannot read ${name}: ${fault}Expected ${WHEN_FORMATS}: "${given}"`);
 }
 
 /** Reads `10m`, `10m ago`, and `-10m` and `now-10m` as journalctl and Grafana write it. */
@@ -59,27 +60,30 @@ function agoMsIn(text: string): number | null {
  *
  * @throws {UsageError} if the value is invalid or ambiguous
  */
-export function momentIn<Name extends string>(
+export function revisionOrTimeIn<Name extends string>(
   flags: FlagValues<never, Name>,
   name: NoInfer<Name> | CommonOption,
-): Moment | undefined {
+): RevisionOrTime | undefined {
   const text = flags.get(name);
-  return text === undefined ? undefined : parseMoment(text, `--${name}`);
+  return text === undefined ? undefined : parseRevisionOrTime(text, `--${name}`);
 }
 
 /**
- * A `Moment` that does not depend on the current time: a revision, or a time in milliseconds since
- * 1970.
+ * A `RevisionOrTime` that does not depend on the current time: a revision, or a time in
+ * milliseconds since 1970.
  */
-export type Point = Exclude<Moment, { readonly agoMs: number }>;
+export type AbsoluteRevisionOrTime = Exclude<RevisionOrTime, { readonly agoMs: number }>;
 
 /**
  * Resolves a relative time such as `10m` to an absolute one, using the cluster's clock. Other
  * values are returned unchanged.
  */
-export async function pointOf(client: Client, moment: Moment): Promise<Point> {
-  if (!("agoMs" in moment)) return moment;
-  return { timeMs: (await client.revisionAt({})).timeMs - moment.agoMs };
+export async function resolveRelativeTime(
+  client: Client,
+  when: RevisionOrTime,
+): Promise<AbsoluteRevisionOrTime> {
+  if (!("agoMs" in when)) return when;
+  return { timeMs: (await client.revisionAt({})).timeMs - when.agoMs };
 }
 
 type Options = Omit<ReadOptions, "revision">;
@@ -91,10 +95,10 @@ type Options = Omit<ReadOptions, "revision">;
  */
 export async function revisionAt(
   client: Client,
-  moment: Moment,
+  when: RevisionOrTime,
   options: Options = {},
 ): Promise<number> {
-  return ("revision" in moment ? moment : await client.revisionAt({ ...moment, ...options }))
+  return ("revision" in when ? when : await client.revisionAt({ ...when, ...options }))
     .revision;
 }
 
@@ -109,11 +113,11 @@ const EMPTY_REVISION = 1;
  */
 export async function revisionToRead(
   client: Client,
-  moment: Moment,
+  when: RevisionOrTime,
   options: Options = {},
 ): Promise<number> {
   try {
-    return await revisionAt(client, moment, options);
+    return await revisionAt(client, when, options);
   } catch (error) {
     if (isBeforeHistory(error) && await hasWholeHistory(client, options)) return EMPTY_REVISION;
     throw error;

@@ -14,12 +14,12 @@ type Open = (signal: AbortSignal) => Promise<Pick<Registration, "close">>;
  * The longest wait for the deletion of the key before a signal is forwarded to the program, as
  * during an outage.
  */
-const UNLIST_MS_MAX = 1_000;
+const DEREGISTER_MS_MAX = 1_000;
 /** A program that outlives SIGQUIT by this time is not stopping: a JVM only prints its threads. */
-const QUIT_MS = 10_000;
+const SIGQUIT_GRACE_MS = 10_000;
 
 /** Keeps a key in the store while its program is serving and has not been told to stop. */
-export class Listing implements AsyncDisposable {
+export class RegisteredKey implements AsyncDisposable {
   readonly #open: Open;
   readonly #pause: typeof pause;
   readonly #first = Promise.withResolvers<void>();
@@ -29,7 +29,7 @@ export class Listing implements AsyncDisposable {
   /** Ends the present registration; null while the key is not wanted. */
   #current: AbortController | null = null;
   /** Resolves once all registrations so far are closed. */
-  #unlisted = Promise.resolve();
+  #deregistered = Promise.resolve();
 
   /** Resolves at the first write of the key, or rejects with a refusal before it. */
   readonly first: Promise<void> = this.#first.promise;
@@ -59,23 +59,23 @@ export class Listing implements AsyncDisposable {
   /** Deletes the key if a signal stops the program. Resolves when the program may get the signal. */
   async onSignal(signal: string): Promise<void> {
     if (signal === "SIGTERM") this.#closing.abort();
-    else if (signal === "SIGQUIT") void this.#outlastQuit();
+    else if (signal === "SIGQUIT") void this.#suspendAfterSigquit();
     else return;
     this.#update();
-    const unlisted = new AbortController();
-    this.#unlisted.then(() => unlisted.abort());
-    await this.#pause(UNLIST_MS_MAX, unlisted.signal);
+    const deregistered = new AbortController();
+    this.#deregistered.then(() => deregistered.abort());
+    await this.#pause(DEREGISTER_MS_MAX, deregistered.signal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();
     this.#update();
-    await this.#unlisted;
+    await this.#deregistered;
   }
 
-  async #outlastQuit(): Promise<void> {
+  async #suspendAfterSigquit(): Promise<void> {
     this.#recentQuits++;
-    await this.#pause(QUIT_MS, this.closed);
+    await this.#pause(SIGQUIT_GRACE_MS, this.closed);
     this.#recentQuits--;
     this.#update();
   }
@@ -88,7 +88,7 @@ export class Listing implements AsyncDisposable {
       const { signal } = this.#current = new AbortController();
       // Wait until the previous registration is closed, or the new one would take its key for
       // somebody else's.
-      this.#unlisted = this.#unlisted.then(() => this.#keep(signal));
+      this.#deregistered = this.#deregistered.then(() => this.#keep(signal));
     }
   }
 

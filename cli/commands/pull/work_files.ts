@@ -10,7 +10,7 @@ import { syncDirectory } from "@raftkv/storage";
  * says that the reload command still has to run. Their names include a hash of the prefix, so that
  * pulls of different prefixes do not collide.
  */
-export class OwnFiles {
+export class WorkFiles {
   readonly #folder: string;
   readonly #stem: string;
   readonly #mark: string;
@@ -27,7 +27,7 @@ export class OwnFiles {
   }
 
   /** Removes the staged files that a killed pull has left in a folder of the target, if it can. */
-  sweep(folderName: string): void {
+  removeStaleStagedFiles(folderName: string): void {
     const folder = join(this.#folder, folderName);
     try {
       for (const name of readdirSync(folder)) {
