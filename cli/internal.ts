@@ -6,7 +6,7 @@
  */
 
 export { type RequestEach, survey } from "./commands/health/survey.ts";
-export { type HealthReport, judge } from "./commands/health/report.ts";
+export { buildHealthReport, type HealthReport } from "./commands/health/report.ts";
 export { importPairs, writerFor } from "./commands/import/importer.ts";
 export { rebuildFrom } from "./commands/recover/rebuild.ts";
 export { loadBackupFrom } from "./commands/snapshot/backup_file.ts";

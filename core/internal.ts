@@ -7,14 +7,14 @@
 export { exchangeUrls } from "./raft/membership/membership.ts";
 export { ContentsOutvotedError } from "./raft/errors.ts";
 export {
-  type Facts,
-  judge,
+  checkNodeIdentity,
+  type IdentityDecision,
+  type IdentityObservation,
   type ListedNode,
   type MemberList,
   type OwnMembership,
-  type Stop,
-  type Verdict,
-} from "./identity/verdict.ts";
+  type StopDecision,
+} from "./identity/stop_decision.ts";
 export { isIncomingVoter } from "./raft/membership/configuration.ts";
 export {
   APPLIED_VERSION,
@@ -28,35 +28,35 @@ export { memberNamed } from "./raft/membership/member_name.ts";
 export { replacementChange } from "./replica/healing.ts";
 export { lacksMemory } from "./replica/learner_quota.ts";
 export { freeBytes } from "./codec/free_bytes.ts";
-export { lastingBytes, transientBytes } from "./codec/transient_bytes.ts";
+export { copyIfTransient, transientBytes } from "./codec/transient_bytes.ts";
 export { encodeRequest, quotasIn } from "./kv/commands/command_codec.ts";
-export { quotaKeeping } from "./kv/memory/quota.ts";
+export { quotaForExistingStore } from "./kv/memory/quota.ts";
 export {
-  fateOf,
   fillsStore,
-  Footprint,
-  type HistoryFate,
-  isMuchShorter,
+  isHistoryMuchShorter,
   isOverLimit,
+  MemoryFootprint,
+  predictRetentionEffect,
+  type RetentionEffect,
   REVISIONS_SLACK,
-} from "./kv/memory/history_room.ts";
+} from "./kv/memory/retention_prediction.ts";
 export { EventHistory, type EventQuery } from "./kv/mvcc/event_history.ts";
 export { eventsToResume, type QuietSpan, type RebuiltEvent } from "./kv/mvcc/resumption.ts";
 export { countWhile } from "./kv/records/sorted.ts";
 export { memoryBytesOf } from "./kv/memory/key_memory.ts";
 export { usedBytesOf } from "./kv/memory/usage.ts";
-export { drawStoreId } from "./kv/store_id.ts";
+export { generateStoreId } from "./kv/store_id.ts";
 export {
   clusterVersionSetBy,
   decodeMachineEntry,
   encodeMachineEntry,
-  isOfProgram,
+  isProgramMachineEntry,
   type SetVersion,
 } from "./machine/entry.ts";
 export { declaredVersionsOf, MachineVersionError } from "./machine/machine_versions.ts";
 export {
   encodeMachineSnapshot,
-  FIRST_HEAD,
+  INITIAL_MACHINE_HEAD,
   isMachineSnapshot,
   MACHINE_MAGIC_BYTES,
   type MachineHead,

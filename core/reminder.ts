@@ -14,7 +14,7 @@ const QUIET_MS_MIN = 300_000;
  * Limits how often one recurring problem is logged. The pause between two log lines doubles from
  * ten seconds up to an hour.
  */
-export class Reminder {
+export class LogThrottle {
   #pauseMs = PAUSE_MS_FIRST;
   #dueMs = -Infinity;
   #seenMs = -Infinity;

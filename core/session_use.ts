@@ -23,7 +23,7 @@ const PAUSE_MS_MAX = 60_000;
 /**
  * Tracks when the store last confirmed a session, to tell whether the session is still safe to use.
  */
-export class SessionUse {
+export class SessionIdleTracker {
   readonly #clock: SessionClock;
   #nowMs = 0;
   #dateMs = 0;

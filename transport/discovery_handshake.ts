@@ -23,7 +23,7 @@ import {
   writeConfiguration,
   writeLogPosition,
 } from "@raftkv/core/codec";
-import { areTwoClusters } from "@raftkv/core/identity/internal";
+import { haveDifferentClusterIds } from "@raftkv/core/identity/internal";
 import type { Configuration, LogPosition, NodeId } from "@raftkv/core/raft";
 import { freshNonce, type Greeting, type Identity, transcriptOf } from "./handshake.ts";
 import type { HandshakeFrame, Refusal } from "./handshake_frame.ts";
@@ -141,7 +141,7 @@ export function acceptDiscovery(
 const ANY_RECIPIENT = "*";
 
 function refusalOf({ clusterId, nodeId, versions }: Identity, peer: Greeting): Refusal | null {
-  if (areTwoClusters(peer, { clusterId })) return "wrong_cluster";
+  if (haveDifferentClusterIds(peer, { clusterId })) return "wrong_cluster";
   if (peer.from === nodeId) return "wrong_node";
   const isSpoken = peer.versionMin <= versions.max && peer.versionMax >= versions.min;
   return isSpoken ? null : "protocol_unsupported";

@@ -21,8 +21,13 @@ export { connectTcp, hasTls } from "./tcp.ts";
 export { type Certificate, decodePem, parseCertificate } from "./tls/certificate.ts";
 export { connectTls, type ConnectTlsOptions, handshakeAsClient } from "./tls/connect.ts";
 export { hostOf } from "./tls/names.ts";
-export { faultOfDates, IS_AUTHORITY, isCurrent, type Role } from "./tls/path_rules.ts";
+export { CA_AS_PEER_REASON, faultOfDates, isWithinValidity, type Role } from "./tls/path_rules.ts";
 export { PathSearch } from "./tls/path_search.ts";
 export { peerChainOf } from "./tls/peer_chain.ts";
 export { loadSignatures, verifySignature } from "./tls/signature.ts";
-export { parseAll, type Shown, Trust, type TrustDecision } from "./tls/trust.ts";
+export {
+  CertificateVerifier,
+  parseCertificates,
+  type PresentedCertificates,
+  type TrustDecision,
+} from "./tls/trust.ts";

@@ -71,7 +71,11 @@ export class SharedLookups {
    *
    * @throws {UnansweredLookupError} if the signal aborts during the shared lookup
    */
-  async accompany<T>(address: Address, signal: AbortSignal, attempt: () => Promise<T>): Promise<T> {
+  async runWithParallelLookup<T>(
+    address: Address,
+    signal: AbortSignal,
+    attempt: () => Promise<T>,
+  ): Promise<T> {
     signal.throwIfAborted();
     if (isIP(address.host) !== 0) return await attempt();
     if (this.#lookups.get(keyOf(address))?.isOverdue || this.#lookups.size >= LOOKUPS_MAX) {

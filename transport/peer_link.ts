@@ -2,7 +2,7 @@
 // timer.
 
 import { type NodeId, type Peer, type TransportEvents, unreachable } from "@raftkv/core";
-import { isOtherDirectory } from "@raftkv/core/identity/internal";
+import { isIncarnationMismatch } from "@raftkv/core/identity/internal";
 import { Backoff } from "./backoff.ts";
 import { Channel, type ChannelContext } from "./channel.ts";
 import type { Handshake, HandshakeResult } from "./handshake_session.ts";
@@ -165,7 +165,7 @@ export class PeerLink {
 
   /** Whether the peer may connect with this data directory. */
   accepts(incarnation: string | null): boolean {
-    return !isOtherDirectory(this.#knownIncarnation, incarnation);
+    return !isIncarnationMismatch(this.#knownIncarnation, incarnation);
   }
 
   /**

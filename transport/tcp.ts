@@ -20,7 +20,11 @@ export async function connectTcp(address: Address, signal: AbortSignal): Promise
   // Deno honours a permission for a host name only if it resolves the name itself while it
   // connects.
   if (!isPermitted()) {
-    return await systemLookups.accompany(address, signal, () => openPermitted(address, signal));
+    return await systemLookups.runWithParallelLookup(
+      address,
+      signal,
+      () => openPermitted(address, signal),
+    );
   }
   const found = await systemLookups.lookUp(address, signal);
   return await waitUntilConnected(connect({ ...address, lookup: lookupReturning(found) }), signal);

@@ -6,7 +6,7 @@ import type { Certificates } from "../../server/config/credential_files.ts";
 import { typeOf } from "../../server/etcd/protocol/message_type.ts";
 import type { Encodable } from "../../server/etcd/protocol/messages.ts";
 import { type MethodName, METHODS } from "../../server/etcd/protocol/methods.ts";
-import { encode, encodeInPieces } from "../../server/etcd/protocol/protobuf.ts";
+import { encode, encodeInChunks } from "../../server/etcd/protocol/protobuf.ts";
 import type { GrpcClient } from "../../tests/support/harness/protocols/grpc_client.ts";
 import type { Pairs } from "./system.ts";
 
@@ -27,7 +27,7 @@ export function callOf<Name extends MethodName>(
 ): GrpcCall {
   const type = typeOf(METHODS[name].request);
   const body = encode(type, request) ??
-    concatBytes([...encodeInPieces(type, request)].filter((piece) => piece !== null));
+    concatBytes([...encodeInChunks(type, request)].filter((piece) => piece !== null));
   return { name, path: METHODS[name].grpcPath, body, responseBytesMin: HEADER_BYTES_MIN };
 }
 

@@ -6,7 +6,7 @@ import { PREFIX_BYTES } from "../../server/listener/grpc.ts";
 import {
   FLAG,
   FRAME,
-  HEAD_BYTES,
+  HTTP2_FRAME_HEADER_BYTES,
   PAYLOAD_BYTES_MAX,
   u32At,
 } from "../../server/listener/http2/frames.ts";
@@ -134,12 +134,12 @@ export class GrpcCaller implements Caller<GrpcCall> {
 
   #onBytes(bytes: Uint8Array): number {
     let at = 0;
-    while (at + HEAD_BYTES <= bytes.length) {
-      const end = at + HEAD_BYTES + (u32At(bytes, at) >>> 8);
+    while (at + HTTP2_FRAME_HEADER_BYTES <= bytes.length) {
+      const end = at + HTTP2_FRAME_HEADER_BYTES + (u32At(bytes, at) >>> 8);
       if (end > bytes.length) break;
       const head = [bytes[at + 3]!, bytes[at + 4]!, u32At(bytes, at + 5)] as const;
-      if (head[2] === 0) this.#onControl(head, bytes.subarray(at + HEAD_BYTES, end));
-      else this.#onStreamFrame(head, bytes.subarray(at + HEAD_BYTES, end));
+      if (head[2] === 0) this.#onControl(head, bytes.subarray(at + HTTP2_FRAME_HEADER_BYTES, end));
+      else this.#onStreamFrame(head, bytes.subarray(at + HTTP2_FRAME_HEADER_BYTES, end));
       at = end;
     }
     if (this.#serverWindowBytes < WINDOW_BYTES / 2) {

@@ -2,7 +2,7 @@
 // servers.
 
 import { connectTls } from "../../transport/tls/connect.ts";
-import { end, writeAll } from "../../server/listener/connection.ts";
+import { closeQuietly, writeAll } from "../../server/listener/connection.ts";
 import type { ClientTls } from "./grpc.ts";
 
 /** The protocol on a connection. */
@@ -41,10 +41,10 @@ export async function openWire(url: URL, options: WireOptions): Promise<Wire> {
     throw CLOSED;
   };
   // The next write fails, too, in case no call is waiting.
-  read().catch(onFailure).finally(() => end(connection));
+  read().catch(onFailure).finally(() => closeQuietly(connection));
   return {
     write: (bytes) => writeAll(connection, bytes).catch(onFailure),
-    [Symbol.dispose]: () => end(connection),
+    [Symbol.dispose]: () => closeQuietly(connection),
   };
 }
 

@@ -1,10 +1,10 @@
 // The loads of etcd's API: each case of each method over gRPC and the gateway, and malformed requests.
 
 import { Buffer } from "node:buffer";
-import { jsonPieces } from "../../server/etcd/protocol/json.ts";
+import { jsonChunks } from "../../server/etcd/protocol/json.ts";
 import { type Message, typeOf } from "../../server/etcd/protocol/message_type.ts";
 import { type Method, METHODS } from "../../server/etcd/protocol/methods.ts";
-import { encodeInPieces } from "../../server/etcd/protocol/protobuf.ts";
+import { encodeInChunks } from "../../server/etcd/protocol/protobuf.ts";
 import { PREFIX_BYTES } from "../../server/listener/grpc.ts";
 import { ETCD_CASES, type EtcdCase } from "./etcd_cases.ts";
 import { gatewaySender, grpcSender } from "./etcd_senders.ts";
@@ -41,7 +41,7 @@ function legalLoads(methodName: string, method: Method, legal: EtcdCase): Load[]
     prepare: async (store) => [senderOf([await legal.request(store)].flat() as Message[], store)],
   });
   const grpc = loadOf("gRPC", (requests, store) => {
-    const pieces = requests.flatMap((request) => [...encodeInPieces(type, request)]);
+    const pieces = requests.flatMap((request) => [...encodeInChunks(type, request)]);
     const body = Buffer.concat(pieces.filter((piece) => piece !== null));
     let begun = 0;
     const onBegun = () => ++begun === onceBy && meanwhile?.(store);
@@ -49,7 +49,7 @@ function legalLoads(methodName: string, method: Method, legal: EtcdCase): Load[]
   });
   if (method.gatewayPaths.length === 0 || responses !== undefined) return [grpc];
   const gateway = loadOf("gateway", (requests) => {
-    const pieces = requests.flatMap((request) => [...jsonPieces(type, request)]);
+    const pieces = requests.flatMap((request) => [...jsonChunks(type, request)]);
     return gatewaySender(method, Buffer.from(pieces.join("")));
   });
   return [grpc, gateway];

@@ -4,7 +4,7 @@
 import type { Client, RawValue, RollbackChange, StoredEntry } from "@raftkv/client";
 import { Batch, batchesOf, compareKeys, ROLLBACK_BATCH } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
-import { Footprint } from "@raftkv/core/internal";
+import { MemoryFootprint } from "@raftkv/core/internal";
 import { sizeOfText } from "../sources/stored_form.ts";
 import { nullIfRefused } from "./undo_check.ts";
 
@@ -14,7 +14,7 @@ import { nullIfRefused } from "./undo_check.ts";
  */
 export interface ChangeEstimate {
   /** The memory and revisions that the change adds; null if the token may not read the keys. */
-  readonly footprint: Footprint | null;
+  readonly footprint: MemoryFootprint | null;
   /**
    * The number of replaced values that a rollback may be unable to restore, because they have a
    * lease or a TTL, or exceed the limits of a transaction.
@@ -30,7 +30,7 @@ const PAGE_KEYS = 1_000;
 
 /** Adds up the writes of a change. */
 class Measurement implements ChangeEstimate {
-  readonly footprint = new Footprint();
+  readonly footprint = new MemoryFootprint();
   unrestorable = 0;
   isUndoAtomic = true;
   readonly #undo = new Batch(ROLLBACK_BATCH);

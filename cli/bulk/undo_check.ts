@@ -4,11 +4,11 @@
 import { type Client, KvError } from "@raftkv/client";
 import { describeAge, type NodeAnswer } from "@raftkv/core/api";
 import {
-  fateOf,
   fillsStore,
-  Footprint,
-  type HistoryFate,
-  isMuchShorter,
+  isHistoryMuchShorter,
+  MemoryFootprint,
+  predictRetentionEffect,
+  type RetentionEffect,
   REVISIONS_SLACK,
 } from "@raftkv/core/internal";
 import type { Invocation } from "../command.ts";
@@ -44,7 +44,7 @@ export class UndoCheck {
   /** The node's description from before the first write; null if the node refused that request. */
   readonly #before: NodeAnswer | null;
   readonly #startedMs = performance.now();
-  #expectedEffect: HistoryFate = "kept";
+  #expectedEffect: RetentionEffect = "kept";
   /** The reason why an undo is uncertain. */
   #uncertaintyReason = "the cluster does not say whether this change stays in its history";
   #watching: Promise<void> | null = null;
@@ -72,7 +72,7 @@ export class UndoCheck {
   }
 
   /** Whether the store would be full after a change; false if that is not known. */
-  fillsStore(change: Footprint | null): boolean {
+  fillsStore(change: MemoryFootprint | null): boolean {
     const memory = this.#before?.history?.memory;
     return memory !== undefined && change !== null && fillsStore(memory, change);
   }
@@ -81,14 +81,14 @@ export class UndoCheck {
    * Whether a change will certainly grow the store beyond its quota. The store counts as full a
    * little below the quota, and that margin covers the error in the estimate `change`.
    */
-  exceedsQuota(change: Footprint | null): boolean {
+  exceedsQuota(change: MemoryFootprint | null): boolean {
     const memory = this.#before?.history?.memory;
     if (memory === undefined || change === null || change.liveBytes <= 0) return false;
     return memory.usedBytes - memory.historyBytes + change.liveBytes > memory.quotaBytes;
   }
 
   /** Returns a warning if a change would fill the store; null otherwise. */
-  quotaWarning(change: Footprint | null): string | null {
+  quotaWarning(change: MemoryFootprint | null): string | null {
     return this.fillsStore(change)
       ? "this would fill the store's quota, and a full store refuses writes"
       : null;
@@ -103,7 +103,7 @@ export class UndoCheck {
    * Whether `revision` is expected to remain in the history after `change`. Call
    * `predictHistoryLoss` first.
    */
-  expectsToKeep(revision: number, change: Footprint | null): boolean {
+  expectsToKeep(revision: number, change: MemoryFootprint | null): boolean {
     const before = this.#before;
     if (before?.history === undefined || change === null) return true;
     const end = before.revision + change.revisions;
@@ -119,7 +119,7 @@ export class UndoCheck {
    * @param change The estimated size of the change; null if it is unknown; `compacts` if the
    * command itself compacts the history.
    */
-  async predictHistoryLoss(change: Footprint | "compacts" | null): Promise<string | null> {
+  async predictHistoryLoss(change: MemoryFootprint | "compacts" | null): Promise<string | null> {
     const before = this.#before;
     if (before === null || change === null) return null;
     // A new store is at revision 1.
@@ -149,7 +149,9 @@ export class UndoCheck {
 
   async #watch(): Promise<void> {
     const node = await this.#client.describeNode();
-    if (historyEffectAt(node, new Footprint()) === "kept" && !this.#isShortenedAt(node)) return;
+    if (historyEffectAt(node, new MemoryFootprint()) === "kept" && !this.#isShortenedAt(node)) {
+      return;
+    }
     this.#expectedEffect = "shortened";
     await this.#invocation.output.note(`${WARNINGS.shortened}; ${await this.#backup()}`);
   }
@@ -241,7 +243,7 @@ export class UndoCheck {
   #isShortenedAt(node: NodeAnswer): boolean {
     const { revision, compactRevision } = this.#before!;
     return node.compactRevision > compactRevision &&
-      isMuchShorter(revision - node.compactRevision, revision - compactRevision);
+      isHistoryMuchShorter(revision - node.compactRevision, revision - compactRevision);
   }
 
   async #backup(): Promise<string> {
@@ -256,10 +258,10 @@ export class UndoCheck {
 
 function historyEffectAt(
   { history, revision, compactRevision }: NodeAnswer,
-  change: Footprint,
-): HistoryFate {
+  change: MemoryFootprint,
+): RetentionEffect {
   if (history === undefined) return "kept";
-  return fateOf({ ...history, revisions: revision - compactRevision }, change);
+  return predictRetentionEffect({ ...history, revisions: revision - compactRevision }, change);
 }
 
 /**

@@ -10,7 +10,7 @@ import type { Style } from "../terminal/style.ts";
 import { compareContents, describeComparison, hasDifference } from "./health/comparison.ts";
 import { type Split, splitsIn } from "./health/splits.ts";
 import { survey, viewsIn, withoutUnusedEndpoints } from "./health/survey.ts";
-import { judge, type NodeHealth } from "./health/report.ts";
+import { buildHealthReport, type NodeHealth } from "./health/report.ts";
 import { storeOf, type WriteRefusal } from "./health/views.ts";
 
 /** Checks every endpoint separately; fails unless all can serve requests. */
@@ -63,7 +63,9 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
     (urls, request) => requestEach(invocation, request, { urls }),
   );
   const isDefault = namedEndpointsOf(invocation).length === 0;
-  const { nodes, findings } = judge(isDefault ? withoutUnusedEndpoints(responses) : responses);
+  const { nodes, findings } = buildHealthReport(
+    isDefault ? withoutUnusedEndpoints(responses) : responses,
+  );
   const views = viewsIn(responses.given);
   const reasons = new Set(views.flatMap(({ unchecked }) => unchecked ?? []));
   const lines = [

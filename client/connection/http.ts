@@ -1,7 +1,7 @@
 // Sends one attempt over HTTP, and reads its response.
 
 import { type OperationName, specOf } from "@raftkv/core/api";
-import { encodeAcceptedStore } from "@raftkv/core/identity/internal";
+import { encodeStoreMediaRange } from "@raftkv/core/identity/internal";
 import { httpRequestOf } from "../wire/operation.ts";
 import { isFailureBody, isStream, parseJson } from "../wire/response_checks.ts";
 import { sourceOf } from "../wire/response_source.ts";
@@ -53,7 +53,7 @@ export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches)
   const serverMs = serverMsOf(attempt);
   const fields = { ...operation.fields, timeout: serverMs && `${serverMs}ms` };
   const { target, ...init } = httpRequestOf({ ...operation, fields });
-  const range = encodeAcceptedStore(store);
+  const range = encodeStoreMediaRange(store);
   const headers = { ...init.headers };
   if (range !== null) headers.accept += `, ${range}`;
   const fetch = request === "read" ? fetches.fetch : fetches.fetchOnce ?? fetches.fetch;

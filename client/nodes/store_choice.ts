@@ -4,11 +4,11 @@
 // from the endpoints which store the program means, requests fail.
 
 import {
-  areTwoClusters,
   describeStore,
+  findReplacementStore,
+  haveDifferentClusterIds,
   isOtherStore,
   type StoreIdentity,
-  successorOf,
 } from "@raftkv/core/identity/internal";
 import type { ResponseSource } from "../wire/response_source.ts";
 import { type Endpoint, type EndpointTable, hasResponded } from "./endpoint_table.ts";
@@ -136,7 +136,7 @@ export class StoreChoice {
     ));
     this.#hasOutlivedSwitch = this.isSwitched &&
       evidence.some(({ store, lacksQuorum }) => !lacksQuorum && !isOtherStore(this.#store, store));
-    const successor = successorOf(this.#store, evidence);
+    const successor = findReplacementStore(this.#store, evidence);
     if (successor === null) return false;
     this.#formerStore = this.#store;
     this.#store = successor;
@@ -146,7 +146,8 @@ export class StoreChoice {
 
   /** Whether the given endpoints are proxies that all lead to another cluster now. */
   get isSwitched(): boolean {
-    const hasLeft = ({ isUp, source }: Endpoint) => isUp && areTwoClusters(this.#store, source!);
+    const hasLeft = ({ isUp, source }: Endpoint) =>
+      isUp && haveDifferentClusterIds(this.#store, source!);
     return this.#table.all.every((each) => !each.isGiven || hasLeft(each)) &&
       this.#table.proxyUrls.length > 0;
   }

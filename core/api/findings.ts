@@ -12,7 +12,7 @@ import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./js
 import { describeMemory } from "./memory.ts";
 import { nameSetting } from "./setting_names.ts";
 import { stallFindings } from "./stall_findings.ts";
-import { HIGH_PART } from "../kv/memory/quota.ts";
+import { HIGH_USAGE_FRACTION } from "../kv/memory/quota.ts";
 
 export type { Finding, Onset };
 
@@ -272,7 +272,7 @@ function undersizedHostFindings({ memory, nodes }: ClusterStatusAnswer): readonl
   return nodes.flatMap(({ id, host }): readonly Finding[] => {
     if (host?.fittingQuotaBytes === undefined) return [];
     const fitting = mebibytesOf(host.fittingQuotaBytes);
-    if (liveBytes < host.fittingQuotaBytes * HIGH_PART) {
+    if (liveBytes < host.fittingQuotaBytes * HIGH_USAGE_FRACTION) {
       return [{
         kind: "quota",
         level: "warning",
@@ -286,7 +286,7 @@ function undersizedHostFindings({ memory, nodes }: ClusterStatusAnswer): readonl
       problem: `The host of ${id} is too small for the store: its memory allows a quota of ` +
         `${fitting} MiB. The node keeps a larger one, and may run out of memory.`,
       remedy: "Restart it with more memory, or delete keys until the store takes less than " +
-        `${mebibytesOf(host.fittingQuotaBytes * HIGH_PART)} MiB.`,
+        `${mebibytesOf(host.fittingQuotaBytes * HIGH_USAGE_FRACTION)} MiB.`,
     }];
   });
 }

@@ -24,6 +24,6 @@ export function transientBytes(sizeBytes: number): Uint8Array {
  * Returns an array that stays valid after `freeBytes`: a copy if `bytes` came from
  * `transientBytes`, otherwise `bytes` itself.
  */
-export function lastingBytes(bytes: Uint8Array): Uint8Array {
+export function copyIfTransient(bytes: Uint8Array): Uint8Array {
   return bytes.buffer instanceof TransientBuffer ? new Uint8Array(bytes) : bytes;
 }

@@ -10,7 +10,7 @@ const MEDIA_TYPE = "application/vnd.raftkv";
  * Returns the `Accept` media range that names a store by its cluster id and store id, or null if it
  * has neither.
  */
-export function encodeAcceptedStore({ clusterId, storeId }: StoreIdentity): string | null {
+export function encodeStoreMediaRange({ clusterId, storeId }: StoreIdentity): string | null {
   // An id that is not a valid HTTP token is left out.
   const parameterOf = (name: string, id: string | null | undefined) =>
     /^[\w.-]+$/.test(id ?? "") ? `;${name}=${id}` : "";
@@ -22,7 +22,7 @@ export function encodeAcceptedStore({ clusterId, storeId }: StoreIdentity): stri
  * Returns the cluster id and store id in an `Accept` header. Ids that the header lacks are
  * undefined.
  */
-export function decodeAcceptedStore(accept: string): StoreIdentity {
+export function decodeStoreMediaRange(accept: string): StoreIdentity {
   const start = accept.indexOf(MEDIA_TYPE);
   if (start < 0) return {};
   const [range = ""] = accept.slice(start).split(",", 1);

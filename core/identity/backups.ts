@@ -2,7 +2,7 @@
 // store that was lost, or to an unrelated one. That determines which of them the node may delete.
 
 import { type CommittedPoint, compareHistories } from "./history.ts";
-import { areTwoClusters, compareIds, type Relation } from "./relation.ts";
+import { compareIds, haveDifferentClusterIds, type Relation } from "./relation.ts";
 
 /** A backup, as described by its file name and its header. */
 export interface NamedBackup {
@@ -34,7 +34,7 @@ export interface RunningStore extends BackedUpStore {
 const EMPTY_REVISION = 1;
 
 /** Whether the backup carries the store id `storeId`. False if either id is missing. */
-export function namesStore(backup: NamedBackup, storeId: string | null): boolean {
+export function carriesStoreId(backup: NamedBackup, storeId: string | null): boolean {
   return compareIds(backup.storeId, storeId) === "same";
 }
 
@@ -64,7 +64,7 @@ export function compareWithBackup(
  * store never decreases.
  */
 export function provesStoreLost(later: NamedBackup, earlier: NamedBackup): boolean {
-  return earlier.storeId === null && !areTwoClusters(later, earlier) &&
+  return earlier.storeId === null && !haveDifferentClusterIds(later, earlier) &&
     later.takenAtMs >= earlier.takenAtMs && later.revision < earlier.revision;
 }
 
@@ -76,12 +76,12 @@ export function provesStoreLost(later: NamedBackup, earlier: NamedBackup): boole
  *
  * @param options `others` are all backups in the directory that are not certainly the running store's.
  */
-export function kindOfStore(
+export function classifyBackedUpStore(
   store: BackedUpStore,
   { running, others }: { readonly running: RunningStore; readonly others: readonly NamedBackup[] },
 ): "other" | "lost" | "uncertain" {
   const latest = store.backups.at(-1)!;
-  const isOfCluster = !areTwoClusters(latest, running);
+  const isOfCluster = !haveDifferentClusterIds(latest, running);
   const possiblyOwn = [...running.backups, ...others.filter(({ storeId }) => storeId === null)];
   const mayBeOwn = isOfCluster && latest.storeId === null && latest.revision <= running.revision &&
     !possiblyOwn.some((backup) => provesStoreLost(backup, latest));
@@ -100,7 +100,7 @@ export function kindOfStore(
  * Whether `store` began after `earlier`, which had data, and started over instead of continuing its
  * history.
  */
-export function beganAnewAfter(store: BackedUpStore, earlier: BackedUpStore): boolean {
+export function startedOverAfter(store: BackedUpStore, earlier: BackedUpStore): boolean {
   const first = store.backups[0]!;
   const latest = earlier.backups.at(-1)!;
   if (store === earlier || latest.revision === EMPTY_REVISION) return false;
@@ -109,7 +109,7 @@ export function beganAnewAfter(store: BackedUpStore, earlier: BackedUpStore): bo
     ? earlier.backups.every(({ takenAtMs }) => takenAtMs <= sinceMs)
     : existsSinceMs(earlier) < sinceMs;
   // A restore and a recovery change the id of the cluster. An upgrade only adds that of the store.
-  const hasOtherId = !areTwoClusters(first, latest) && latest.storeId !== null;
+  const hasOtherId = !haveDifferentClusterIds(first, latest) && latest.storeId !== null;
   return cameAfter && (first.revision < latest.revision || hasOtherId);
 }
 

@@ -1,7 +1,7 @@
 // Decides when a client switches to another store, and which nodes belong to the same store.
 
-import { areTwoClusters, compareStores, type StoreIdentity } from "./relation.ts";
-import { isRestored } from "./roster.ts";
+import { compareStores, haveDifferentClusterIds, type StoreIdentity } from "./relation.ts";
+import { isRestored } from "./member_list.ts";
 
 /** Whether two stores are proven to differ. */
 export function isOtherStore(a: StoreIdentity, b: StoreIdentity): boolean {
@@ -13,7 +13,7 @@ export function isOtherStore(a: StoreIdentity, b: StoreIdentity): boolean {
  * ids differ, and else by its store id as well.
  */
 export function describeStore(store: StoreIdentity, other: StoreIdentity): string {
-  return areTwoClusters(store, other)
+  return haveDifferentClusterIds(store, other)
     ? `${store.clusterId}`
     : `${store.clusterId} (store ${store.storeId})`;
 }
@@ -33,7 +33,7 @@ export interface NodeStoreReport {
  *
  * @param reports The reports of all known nodes that responded.
  */
-export function successorOf(
+export function findReplacementStore(
   own: StoreIdentity,
   reports: readonly NodeStoreReport[],
 ): StoreIdentity | null {
@@ -46,7 +46,7 @@ export function successorOf(
   const { store } = nodes[0];
   // A restore and a recovery change the cluster id. A node that has lost its disk keeps the cluster
   // id, and must not attract the clients while the other members restart.
-  return areTwoClusters(own, store) || nodes.length > remaining.length ? store : null;
+  return haveDifferentClusterIds(own, store) || nodes.length > remaining.length ? store : null;
 }
 
 /**
@@ -60,7 +60,9 @@ export function beganEmpty(
   former: StoreIdentity,
 ): boolean {
   const { membersIndex = null } = successor;
-  return membersIndex === null ? !areTwoClusters(successor, former) : !isRestored(membersIndex);
+  return membersIndex === null
+    ? !haveDifferentClusterIds(successor, former)
+    : !isRestored(membersIndex);
 }
 
 /**

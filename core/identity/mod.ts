@@ -44,19 +44,19 @@ export {
   storesToRollBackFrom,
   storeToRestore,
 } from "./backup_choice.ts";
-export { decodeAcceptedStore, encodeAcceptedStore } from "./accepted_store.ts";
+export { decodeStoreMediaRange, encodeStoreMediaRange } from "./accepted_store.ts";
 export {
   beganEmpty,
   describeStore,
+  findReplacementStore,
   groupByStore,
   isOtherStore,
   type NodeStoreReport,
-  successorOf,
 } from "./endpoints.ts";
 export {
-  areTwoClusters,
   compareStores,
-  isOtherDirectory,
+  haveDifferentClusterIds,
+  isIncarnationMismatch,
   type MemberDirectory,
   type Relation,
   type StoreIdentity,
@@ -69,12 +69,12 @@ export {
   memberIn,
   memberListOf,
   type NodeMembership,
-} from "./roster.ts";
+} from "./member_list.ts";
 export {
-  beganAnewAfter,
+  carriesStoreId,
+  classifyBackedUpStore,
   compareWithBackup,
-  kindOfStore,
-  namesStore,
   provesStoreLost,
   type RunningStore,
+  startedOverAfter,
 } from "./backups.ts";

@@ -31,7 +31,7 @@ export type Relation = "same" | "other" | "unknown";
  * the store ids, and then the incarnations of the members that both know.
  */
 export function compareStores(a: StoreIdentity, b: StoreIdentity): Relation {
-  if (areTwoClusters(a, b)) return "other";
+  if (haveDifferentClusterIds(a, b)) return "other";
   const byStoreId = compareIds(a.storeId, b.storeId);
   if (byStoreId !== "unknown") return byStoreId;
   const byDirectory = (a.members ?? []).map(({ id, incarnation }) =>
@@ -45,7 +45,7 @@ export function compareStores(a: StoreIdentity, b: StoreIdentity): Relation {
  * Whether both identities have a cluster id, and the two differ. A node has its cluster id from its
  * first start, before it has a store id.
  */
-export function areTwoClusters(a: StoreIdentity, b: StoreIdentity): boolean {
+export function haveDifferentClusterIds(a: StoreIdentity, b: StoreIdentity): boolean {
   return compareIds(a.clusterId, b.clusterId) === "other";
 }
 
@@ -53,7 +53,7 @@ export function areTwoClusters(a: StoreIdentity, b: StoreIdentity): boolean {
  * Whether a member's incarnation (the id of its data directory) is `recorded`, and the node
  * presents a different one or none.
  */
-export function isOtherDirectory(
+export function isIncarnationMismatch(
   recorded: string | null | undefined,
   shown: string | null | undefined,
 ): boolean {

@@ -9,7 +9,7 @@ import type { Random } from "../random.ts";
 const ID_BYTES = 8;
 
 /** Generates a random store id: 16 hex digits. */
-export function drawStoreId(random: Random): string {
+export function generateStoreId(random: Random): string {
   return Uint8Array.from({ length: ID_BYTES }, () => Math.floor(random() * 256)).toHex();
 }
 

@@ -88,7 +88,7 @@ export function clusterVersionSetBy(entry: StoredEntry): number {
  * Whether a log entry belongs to a custom state machine, not to the key-value store. The first byte
  * decides: the store's commands begin with a byte below any that can begin JSON.
  */
-export function isOfProgram(entry: StoredEntry): boolean {
+export function isProgramMachineEntry(entry: StoredEntry): boolean {
   if (entry.kind !== "command") return false;
   return isTagged(entry.payload) || JSON_START.test(String.fromCharCode(entry.payload[0] ?? 0));
 }

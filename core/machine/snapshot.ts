@@ -48,7 +48,7 @@ export interface MachineSnapshot {
 }
 
 /** The header of a custom state machine that has not applied any entry. */
-export const FIRST_HEAD: MachineHead = {
+export const INITIAL_MACHINE_HEAD: MachineHead = {
   clusterVersion: VERSIONS.first.state,
   version: FIRST_MACHINE_VERSION,
   revision: 0,
@@ -117,7 +117,7 @@ export function stateHashOf({ hash }: MachineHead): string {
 function decode(bytes: Uint8Array): MachineSnapshot {
   const reader = new ByteReader(bytes);
   if (!isMachineSnapshot(bytes)) {
-    const head = { ...FIRST_HEAD, revision: reader.u64(), hash: reader.u32() };
+    const head = { ...INITIAL_MACHINE_HEAD, revision: reader.u64(), hash: reader.u32() };
     return { head, isDefault: null, state: reader.raw(reader.remainingBytes) };
   }
   reader.raw(MAGIC.length);

@@ -116,8 +116,8 @@ export type {
 } from "./repair_message.ts";
 export type { ChangeResult } from "./membership/membership_change.ts";
 export type { ReadState } from "./reads/pending_reads.ts";
-export { namesOtherDirectories, RESTORED_INDEX_MIN, type Roster } from "../identity/roster.ts";
-export { provesLoss } from "../identity/verdict.ts";
+export { namesOtherDirectories, RESTORED_INDEX_MIN, type Roster } from "../identity/member_list.ts";
+export { provesLoss } from "../identity/stop_decision.ts";
 export type {
   LogHistory,
   SnapshotChunk,

@@ -10,8 +10,8 @@ export {
   type HealingStep,
   nextHealingStep,
   type Survey,
-} from "../identity/verdict.ts";
-export type { RosterAnswer } from "../identity/roster.ts";
+} from "../identity/stop_decision.ts";
+export type { RosterAnswer } from "../identity/member_list.ts";
 export { healingChange } from "./healing.ts";
 export type {
   ContentAgreement,

@@ -3,8 +3,8 @@
 
 import type { Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
-import type { Roster, RosterAnswer } from "../identity/roster.ts";
-import { type Fence, judge } from "../identity/verdict.ts";
+import type { Roster, RosterAnswer } from "../identity/member_list.ts";
+import { checkNodeIdentity, type Fence } from "../identity/stop_decision.ts";
 import type { Input } from "./messages.ts";
 import type { Replica } from "./replica.ts";
 
@@ -87,7 +87,7 @@ export class SecondStoreGuard {
    */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
     const verdict = answer &&
-      judge({ kind: "listed_member_response", own: this.roster, member, answer });
+      checkNodeIdentity({ kind: "listed_member_response", own: this.roster, member, answer });
     if (verdict?.action === "fence") return this.fence(verdict.reason);
     this.#awaited.delete(member);
     if (this.#awaited.size === 0) this.onWaitOver();
@@ -105,7 +105,7 @@ export class SecondStoreGuard {
    */
   onRoster(peer: Roster): boolean {
     const own = { ...this.roster, index: this.#options.replica.configurationIndex };
-    const { action, reason } = judge({ kind: "handshake", own, peer });
+    const { action, reason } = checkNodeIdentity({ kind: "handshake", own, peer });
     if (action === "fence") this.fence(reason);
     return reason === "no_proof";
   }

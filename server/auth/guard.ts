@@ -61,7 +61,7 @@ export class Guard {
    * Whether the node has restarted and not yet applied the auth changes in its log. Its applied
    * state might then admit callers that it refused before the restart.
    */
-  get isBehind(): boolean {
+  get hasPendingAuthChanges(): boolean {
     return this.pendingAuth !== null;
   }
 
@@ -72,7 +72,7 @@ export class Guard {
 
   /** Whether requests need a token. */
   get isEnforced(): boolean {
-    return this.auth.isEnabled || this.hasRootToken || this.isBehind;
+    return this.auth.isEnabled || this.hasRootToken || this.hasPendingAuthChanges;
   }
 
   /**
@@ -108,14 +108,14 @@ export class Guard {
    * credential that the store understands. It is looked up on each call, since the token files may
    * change.
    */
-  vouchFor(caller: Caller): Caller {
+  withBuiltInCredential(caller: Caller): Caller {
     const credential = this.#credentials.builtInByHash.get(caller.credential);
     return credential === undefined ? caller : { ...caller, credential };
   }
 
   /** Returns the token of a caller, if it is valid. */
   tokenOf(caller: Caller): AuthToken | undefined {
-    return this.auth.token(this.vouchFor(caller).credential, this.dateMs());
+    return this.auth.token(this.withBuiltInCredential(caller).credential, this.dateMs());
   }
 
   /**
@@ -128,7 +128,7 @@ export class Guard {
 
   /** Like `check`, but also checks the permissions while authentication is off. */
   checkAsIfEnforced(caller: Caller, needed: readonly Permission[]): ApiError | null {
-    const { credential } = this.vouchFor(caller);
+    const { credential } = this.withBuiltInCredential(caller);
     if (this.pendingAuth !== null && !Object.values(VOUCHED).includes(credential)) {
       // The pending auth changes may not be committed. They are good enough for status and metrics,
       // which are needed most in an outage; other requests are refused.

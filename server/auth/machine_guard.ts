@@ -31,7 +31,7 @@ export class MachineGuard extends Guard {
   }
 
   /** Whether the caller has sent the publicly known member token of nodes that have no secret. */
-  isVisitor({ credential }: Caller): boolean {
+  hasSecretlessMemberToken({ credential }: Caller): boolean {
     return credential === SECRETLESS_MEMBER_HASH;
   }
 

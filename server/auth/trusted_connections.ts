@@ -1,12 +1,16 @@
 // Tracks the incoming and outgoing connections whose peer has presented a certificate that the
 // node's CAs accept. When the CAs change, each connection is checked again.
 
-import { type Shown, Trust, type TrustDecision } from "@raftkv/transport/internal";
+import {
+  CertificateVerifier,
+  type PresentedCertificates,
+  type TrustDecision,
+} from "@raftkv/transport/internal";
 import type { Host } from "../host/host.ts";
 import type { Credentials } from "./credentials.ts";
 
 /** A TLS connection whose handshake is complete, with the certificates that the peer presented. */
-export interface CertifiedConnection extends Shown {
+export interface CertifiedConnection extends PresentedCertificates {
   /** Closes the connection at once. */
   readonly end: () => void;
 }
@@ -19,23 +23,23 @@ export class TrustedConnections {
   readonly #host: Pick<Host, "clock" | "scheduler">;
   readonly #open = new Set<CertifiedConnection>();
   #ca: string;
-  #trust: Trust;
+  #trust: CertificateVerifier;
 
   constructor(credentials: Credentials, host: Pick<Host, "clock" | "scheduler">) {
     this.#host = host;
     this.#ca = credentials.certificates?.ca ?? "";
-    this.#trust = new Trust(this.#ca);
+    this.#trust = new CertificateVerifier(this.#ca);
     credentials.watchCertificates(({ ca = "" }) => {
       if (ca === this.#ca) return;
       this.#ca = ca;
-      this.#trust = new Trust(ca);
+      this.#trust = new CertificateVerifier(ca);
       void this.#closeUntrusted();
     });
   }
 
   /** Decides whether the certificates that a peer presented are trusted now. */
-  judge(shown: Shown): TrustDecision {
-    return this.#trust.judge(shown, this.#host.clock.dateMs());
+  verify(shown: PresentedCertificates): TrustDecision {
+    return this.#trust.verify(shown, this.#host.clock.dateMs());
   }
 
   /**
@@ -43,7 +47,7 @@ export class TrustedConnections {
    * until {@linkcode TrustedConnections.forget}, and checked again if the CAs change.
    */
   admit(connection: CertifiedConnection): TrustDecision {
-    const decision = this.judge(connection);
+    const decision = this.verify(connection);
     if (decision.kind === "accepted") this.#open.add(connection);
     return decision;
   }
@@ -62,7 +66,7 @@ export class TrustedConnections {
     for (const connection of [...this.#open]) {
       if (scheduler.isSpent) await scheduler.pause();
       if (!this.#open.has(connection)) continue;
-      if (this.judge(connection).kind === "accepted") continue;
+      if (this.verify(connection).kind === "accepted") continue;
       this.forget(connection);
       connection.end();
     }

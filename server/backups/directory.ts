@@ -7,8 +7,8 @@
 import { join } from "node:path";
 import { DecodeError } from "@raftkv/core/codec";
 import {
+  carriesStoreId,
   compareWithBackup,
-  namesStore,
   provesStoreLost,
   type Relation,
 } from "@raftkv/core/identity/internal";
@@ -345,14 +345,14 @@ export class BackupDirectory {
 
   #isOfStore(backup: ScheduledBackup): boolean {
     if (backup.isOfLostHistory) return false;
-    return this.#written.has(backup.path) || namesStore(backup, this.#options.machine.storeId);
+    return this.#written.has(backup.path) || carriesStoreId(backup, this.#options.machine.storeId);
   }
 
   get #uncompared(): readonly ScheduledBackup[] {
     const { storeId } = this.#options.machine;
     return this.#listed.filter((backup) => {
       const examined = this.#examined.get(backup.path);
-      return namesStore(backup, storeId) && examined !== undefined &&
+      return carriesStoreId(backup, storeId) && examined !== undefined &&
         examined.relation === undefined;
     });
   }

@@ -2,7 +2,11 @@
 
 import { resolve } from "node:path";
 import type { OtherBackupsJson } from "@raftkv/core/api";
-import { kindOfStore, namesStore, type RunningStore } from "@raftkv/core/identity/internal";
+import {
+  carriesStoreId,
+  classifyBackedUpStore,
+  type RunningStore,
+} from "@raftkv/core/identity/internal";
 import type { BackupDirectory } from "./directory.ts";
 import type { ScheduledBackup } from "./files.ts";
 import { storesOf } from "./stores.ts";
@@ -31,8 +35,10 @@ export function describeOtherStores(
       revision: sound.revision,
       ageMs: Math.max(0, dateMs - sound.takenAtMs),
     };
-    if (namesStore(latest, running.storeId)) return { ...described, kind: "lost", setBack: true };
-    return { ...described, kind: kindOfStore({ backups }, { running, others }) };
+    if (carriesStoreId(latest, running.storeId)) {
+      return { ...described, kind: "lost", setBack: true };
+    }
+    return { ...described, kind: classifyBackedUpStore({ backups }, { running, others }) };
   });
   const rank = ({ kind }: OtherBackupsJson) => kind === "lost" ? 1 : 0;
   return stores.sort((a, b) => rank(a) - rank(b)).slice(-STORES_MAX);

@@ -6,7 +6,11 @@
 
 import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
-import { areTwoClusters, isRestored, type RunningStore } from "@raftkv/core/identity/internal";
+import {
+  haveDifferentClusterIds,
+  isRestored,
+  type RunningStore,
+} from "@raftkv/core/identity/internal";
 import type { BackupState, NodeId } from "@raftkv/core/raft";
 import type { ContentStatus } from "@raftkv/core/replica";
 import { NoSpaceError } from "@raftkv/storage";
@@ -99,7 +103,7 @@ export class ScheduledBackups {
     const running = { ...this.#origin, clusterId, storeId, revision, backups: own };
     // While the store has no id, such backups were written by members that share the directory.
     const isOfPeer = (backup: ScheduledBackup) =>
-      storeId === null && backup.storeId === null && !areTwoClusters(backup, running) &&
+      storeId === null && backup.storeId === null && !haveDifferentClusterIds(backup, running) &&
       backup.takenAtMs >= this.#startedMs;
     const others = this.#directory.others.filter((backup) => !isOfPeer(backup));
     const damaged = own.filter((backup) => this.#directory.isDamaged(backup));
@@ -201,7 +205,7 @@ export class ScheduledBackups {
     const trusted = machine.storeId !== null
       ? []
       : others.filter((backup) =>
-        !areTwoClusters(backup, { clusterId }) && backup.revision <= machine.revision
+        !haveDifferentClusterIds(backup, { clusterId }) && backup.revision <= machine.revision
       );
     return [...trusted, ...own].filter((backup) => !this.#directory.isDamaged(backup))
       .sort(byRevision);

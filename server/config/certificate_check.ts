@@ -2,17 +2,17 @@
 // run.
 
 import {
+  CA_AS_PEER_REASON,
   type Certificate,
+  CertificateVerifier,
   decodePem,
   faultOfDates,
   hostOf,
-  IS_AUTHORITY,
-  isCurrent,
-  parseAll,
+  isWithinValidity,
   parseCertificate,
+  parseCertificates,
   PathSearch,
   type Role,
-  Trust,
   verifySignature,
 } from "@raftkv/transport/internal";
 import type { Certificates } from "./credential_files.ts";
@@ -50,12 +50,12 @@ export class CertificateChain {
    * certificate is malformed.
    */
   readonly #path: readonly Certificate[];
-  readonly #peerTrust: Trust;
+  readonly #peerTrust: CertificateVerifier;
   /**
    * What clients are assumed to trust: the top of the node's own chain. `--tls-ca` would not do,
    * because a single node may have one CA for itself and another for its clients.
    */
-  readonly #clientTrust: Trust;
+  readonly #clientTrust: CertificateVerifier;
 
   /**
    * Builds the chain of the first certificate in `cert`, looking for its issuers in `cert` and
@@ -64,15 +64,16 @@ export class CertificateChain {
   constructor({ cert, ca = "" }: Omit<Certificates, "key">, nowMs: number) {
     this.#sent = decodePem(cert + ca);
     // During a renewal of the CA, a file may have it twice.
-    const candidates = parseAll(this.#sent).sort((a, b) =>
-      Number(isCurrent(b, nowMs)) - Number(isCurrent(a, nowMs)) || b.expiresMs - a.expiresMs
+    const candidates = parseCertificates(this.#sent).sort((a, b) =>
+      Number(isWithinValidity(b, nowMs)) - Number(isWithinValidity(a, nowMs)) ||
+      b.expiresMs - a.expiresMs
     );
     const leaf = parseCertificate(this.#sent[0]!);
-    const current = candidates.filter((each) => isCurrent(each, nowMs));
+    const current = candidates.filter((each) => isWithinValidity(each, nowMs));
     const path = leaf === null ? [] : pathToRoot(leaf, current) ?? followIssuers(leaf, candidates);
     this.#path = path;
-    this.#peerTrust = new Trust(ca);
-    this.#clientTrust = new Trust(path.slice(-1));
+    this.#peerTrust = new CertificateVerifier(ca);
+    this.#clientTrust = new CertificateVerifier(path.slice(-1));
   }
 
   /** The certificate that expires first; null if the node's own is malformed. */
@@ -96,7 +97,7 @@ export class CertificateChain {
   faultFor({ isServer, isClient, url }: CertificateUse, nowMs: number): string | null {
     const trust = isClient ? this.#peerTrust : this.#clientTrust;
     const faultAs = (role: Role, chain: readonly Uint8Array[]) => {
-      const verdict = trust.judge({ chain: () => chain, role }, nowMs);
+      const verdict = trust.verify({ chain: () => chain, role }, nowMs);
       return verdict.kind === "refused" ? verdict.reason : null;
     };
     const host = url === null ? null : hostOf(url);
@@ -106,7 +107,7 @@ export class CertificateChain {
     return (leaf && faultOfDates([leaf, ...issuers], nowMs)) ??
       (isServer ? faultAs({ kind: "server", host }, this.#sent) : null) ??
       (isClient ? faultAs({ kind: "client" }, this.#sent) : null) ??
-      (leaf?.isAuthority === true ? IS_AUTHORITY : null);
+      (leaf?.isAuthority === true ? CA_AS_PEER_REASON : null);
   }
 }
 

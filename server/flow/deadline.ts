@@ -16,6 +16,6 @@ export interface Wait {
  * Whether a queued request should be refused: its queue has not been empty for a whole timeout, and
  * the request has used up half of its own.
  */
-export function isTooLate(timeoutMs: number, { waitedMs, standingMs }: Wait): boolean {
+export function hasWaitedTooLong(timeoutMs: number, { waitedMs, standingMs }: Wait): boolean {
   return standingMs >= timeoutMs && waitedMs >= timeoutMs / 2;
 }

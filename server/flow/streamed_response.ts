@@ -12,7 +12,9 @@ import { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./respons
  * An iterator over the chunks of a response. It yields a number instead for a step of work that has
  * produced no chunk, so that the consumer can pause there.
  */
-export type Pieces<Chunk = Uint8Array> = Iterator<Chunk | number> | AsyncIterator<Chunk | number>;
+export type ChunkSource<Chunk = Uint8Array> =
+  | Iterator<Chunk | number>
+  | AsyncIterator<Chunk | number>;
 
 /**
  * The node that sends a streamed response, and the check that its client is still allowed to read
@@ -36,11 +38,11 @@ export class StreamedResponse<Chunk extends object> implements AsyncIterableIter
    * The source of the chunks. It is set to null at the end, so that a connection that stays open
    * does not keep a view of the store alive.
    */
-  #chunks: Pieces<Chunk> | null;
+  #chunks: ChunkSource<Chunk> | null;
   readonly #options: StreamedResponseOptions;
   #window: ResponseWindow | undefined;
 
-  constructor(chunks: Pieces<Chunk>, options: StreamedResponseOptions) {
+  constructor(chunks: ChunkSource<Chunk>, options: StreamedResponseOptions) {
     this.#chunks = chunks;
     this.#options = options;
   }
@@ -106,7 +108,7 @@ export class StreamedResponse<Chunk extends object> implements AsyncIterableIter
  * Joins strings into encoded chunks of about 64 KiB. An empty string ends the current chunk early;
  * if there is none, it yields 0 to mark a step of work.
  */
-export function* piecesOfText(
+export function* chunksOfText(
   ...texts: readonly Iterable<string>[]
 ): Generator<Uint8Array | number> {
   let chunk = "";

@@ -18,7 +18,7 @@ import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";
 import type { Host } from "../host/host.ts";
 import { CopyGroups } from "./copy_groups.ts";
-import { isTooLate } from "./deadline.ts";
+import { hasWaitedTooLong } from "./deadline.ts";
 import * as limits from "./limits.ts";
 import { Pacer } from "./pacer.ts";
 import { type Flow, PriorityClass } from "./priority_class.ts";
@@ -111,7 +111,7 @@ export class WriteQueue {
    * The fast path: if a small write may be proposed without queueing, counts it as in flight and
    * returns the function to call when it ends. Otherwise returns null.
    */
-  maybePass(cost: number, connection: QueuedWrite["connection"]): (() => void) | null {
+  maybeBypassQueue(cost: number, connection: QueuedWrite["connection"]): (() => void) | null {
     const isFirst = !this.#small.hasFlows && !this.#flows.has(connection);
     const passes = isFirst && this.#small.hasRoom && this.#isSmall(cost, connection);
     return passes ? this.#small.begin(1) : null;
@@ -247,7 +247,7 @@ export class WriteQueue {
   #maybeExpire(waiting: Waiting, nowMs: number): boolean {
     const { write, priority, flow, owner, sizeBytes, sinceMs } = waiting;
     const wait = { waitedMs: nowMs - sinceMs, standingMs: nowMs - flow.sinceMs };
-    if (!isTooLate(write.deadlineMs - sinceMs, wait)) return false;
+    if (!hasWaitedTooLong(write.deadlineMs - sinceMs, wait)) return false;
     const failure = this.#options.replica.leaderId === null ? NO_LEADER : OVERLOADED;
     this.#remove(waiting);
     this.#copies.delete(write);

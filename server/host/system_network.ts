@@ -27,7 +27,11 @@ export const systemNetwork: Network = {
     }
     using way = directWay(url, certificates ?? undefined);
     const send = () => fetch(url, { ...init, ...way });
-    const response = await systemLookups.accompany(addressOf(new URL(url)), init.signal, send);
+    const response = await systemLookups.runWithParallelLookup(
+      addressOf(new URL(url)),
+      init.signal,
+      send,
+    );
     // The body must arrive before its client is closed.
     return response.body === null ? response : new Response(await response.bytes(), response);
   },

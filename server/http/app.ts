@@ -109,7 +109,7 @@ export function errorHandler(
  *
  * @param options `headers` are added to the `no_leader` response.
  */
-export function createProbeApp(
+export function createStartupApp(
   { origins, headers = {} }: {
     readonly origins: Origins;
     readonly headers?: Readonly<Record<string, string>>;

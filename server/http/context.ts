@@ -41,7 +41,7 @@ export interface ApiEnv<Service = StoreService> {
 }
 
 /** The Hono bindings for a node that serves the app itself, at the root path. */
-export const AT_ROOT: ApiEnv["Bindings"] = { raftkvBase: "" };
+export const ROOT_PATH_BINDINGS: ApiEnv["Bindings"] = { raftkvBase: "" };
 
 /**
  * The part of Hono's context that handlers use. It omits `set`, so that the context of a node with

@@ -9,7 +9,7 @@ import {
   type OpenCall,
   unimplemented,
 } from "../etcd/protocol/dispatcher.ts";
-import { jsonPieces, parseJson, splitJson } from "../etcd/protocol/json.ts";
+import { jsonChunks, parseJson, splitJson } from "../etcd/protocol/json.ts";
 import {
   CHUNK_BYTES,
   type Message,
@@ -25,7 +25,7 @@ import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } 
 import { allowOnlyMethods, type OtherProtocolHooks, withBody, withMetrics } from "./middleware.ts";
 import { openChunkedBody, windowRequestForBody } from "./large_response.ts";
 import { reply, replyBytes, replyFailure } from "./response.ts";
-import { piecesOfText } from "../flow/mod.ts";
+import { chunksOfText } from "../flow/mod.ts";
 import { windowRequestOf } from "../etcd/protocol/response_window.ts";
 import { beginChunk } from "../listener/http1/response.ts";
 
@@ -214,9 +214,9 @@ async function replyMessage(
 ): Promise<Response> {
   const type = typeOf(method.response);
   if (sizeOf(type, response) <= CHUNK_BYTES) {
-    return reply(c, [...jsonPieces(type, response)].join(""));
+    return reply(c, [...jsonChunks(type, response)].join(""));
   }
-  const body = await openChunkedBody(c, piecesOfText(jsonPieces(type, response)), {
+  const body = await openChunkedBody(c, chunksOfText(jsonChunks(type, response)), {
     ...windowRequestOf(type, response, { service: c.get("raftkv").service, call }),
     check: NO_PERMISSION_RECHECK,
   });
@@ -285,14 +285,14 @@ async function* lineChunks(
 ): AsyncGenerator<Uint8Array, undefined> {
   const { host: { scheduler }, budget } = c.get("raftkv").service;
   async function* encode(): AsyncGenerator<Uint8Array> {
-    for (const chunk of piecesOfText(['{"result":'], jsonPieces(type, message), ["}\n"])) {
+    for (const chunk of chunksOfText(['{"result":'], jsonChunks(type, message), ["}\n"])) {
       if (scheduler.isSpent) await scheduler.pause("prompt");
       if (typeof chunk !== "number") yield chunk;
     }
   }
   if (sizeOf(type, message) <= CHUNK_BYTES) {
     if (scheduler.isSpent) await scheduler.pause("prompt");
-    yield Buffer.from(`{"result":${[...jsonPieces(type, message)].join("")}}\n`);
+    yield Buffer.from(`{"result":${[...jsonChunks(type, message)].join("")}}\n`);
     return;
   }
   let sizeBytes = 0;

@@ -3,7 +3,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import {
-  type Pieces,
+  type ChunkSource,
   type ResponseWindow,
   StreamedResponse,
   type WindowRequest,
@@ -27,7 +27,7 @@ export interface BodyOptions extends Partial<Omit<WindowRequest, "connection" | 
  */
 export async function openChunkedBody(
   c: ClusterContext,
-  chunks: Pieces,
+  chunks: ChunkSource,
   { check, ...request }: BodyOptions,
 ): Promise<ReadableStream<Uint8Array>> {
   const streamed = new StreamedResponse(chunks, { service: c.get("raftkv").service, check });

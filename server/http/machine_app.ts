@@ -32,7 +32,7 @@ export function createMachineApp(
     // The token of nodes without a secret is accepted only on the members route, and only on the
     // node's own listener: another server that mounts the app may be reachable from anywhere.
     const isAsPeer = path === OPERATIONS.members.path && listenerRequestOf(c.req.raw) !== undefined;
-    if (guard.isVisitor(caller) && !isAsPeer) return replyFailure(c, guard.refusal);
+    if (guard.hasSecretlessMemberToken(caller) && !isAsPeer) return replyFailure(c, guard.refusal);
     await next();
   });
   const routes: Hono<ApiEnv<ServingNode>> = operationRoutes(CLUSTER_ROUTES, {

@@ -4,7 +4,7 @@
 import type { Context, Handler, MiddlewareHandler, Next } from "hono";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
-import { decodeAcceptedStore, isOtherStore } from "@raftkv/core/identity/internal";
+import { decodeStoreMediaRange, isOtherStore } from "@raftkv/core/identity/internal";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../auth/tokens.ts";
 import { bodyBytesMaxOf, type Client } from "../listener/message.ts";
@@ -83,7 +83,7 @@ export function authenticate(
  * code is `no_leader`, since this node cannot reach that store's leader.
  */
 function wrongStoreFailure({ clusterId, storeId }: ServingNode, accept: string): ApiError | null {
-  if (!isOtherStore({ clusterId, storeId }, decodeAcceptedStore(accept))) return null;
+  if (!isOtherStore({ clusterId, storeId }, decodeStoreMediaRange(accept))) return null;
   return new ApiError(
     "no_leader",
     "This node belongs to a different store than the one named in the Accept header.",

@@ -37,7 +37,7 @@ import {
   throwAsOverloaded,
   windowRequestForBody,
 } from "./large_response.ts";
-import { type Pieces, piecesOfText, WINDOW_BYTES } from "../flow/mod.ts";
+import { chunksOfText, type ChunkSource, WINDOW_BYTES } from "../flow/mod.ts";
 import { getResponseBytes, getResponseParts } from "../json/kv_json.ts";
 import { joinParts } from "../listener/joined_parts.ts";
 
@@ -67,7 +67,7 @@ export const operationHandler: RouteHandler = async (c, route) => {
   if (window !== null) return replyHoldingWindow(c, window, () => replyExecuted(c, executed));
   const { result: { parts, revision }, served } = executed;
   if (parts === undefined) return repeatReadWithWindow(c, call);
-  return replyInChunks(c, piecesOfText(parts, "\n"), { call, revision, served, type: JSON_TYPE });
+  return replyInChunks(c, chunksOfText(parts, "\n"), { call, revision, served, type: JSON_TYPE });
 };
 
 /**
@@ -99,7 +99,7 @@ async function repeatReadWithWindow(c: ApiContext, call: ReadCall): Promise<Resp
 /** Streams the response to a read in chunks, which are created from an immutable view of the store. */
 async function replyInChunks(
   c: ApiContext,
-  chunks: Pieces,
+  chunks: ChunkSource,
   { call, ...options }: ReplyOptions & { readonly call: ReadCall<unknown> },
 ): Promise<Response> {
   const { service, caller } = c.get("raftkv");
@@ -145,7 +145,7 @@ export const keyHandler: RouteHandler = async (c, route) => {
     const headers = { ...rawHeaders(record), "content-length": `${record.value.length}` };
     return replyInChunks(c, splitIntoChunks(record.value), { ...options, headers });
   }
-  const chunks = piecesOfText(getResponseParts(record, revision), "\n");
+  const chunks = chunksOfText(getResponseParts(record, revision), "\n");
   return replyInChunks(c, chunks, { ...options, type: JSON_TYPE });
 };
 
@@ -233,7 +233,7 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   const call = rangeViewCall(query);
   const { result: view, served } = await execute(service, call, caller);
   const { revision } = view.range;
-  return replyInChunks(c, piecesOfText(ndjsonOf(view)), {
+  return replyInChunks(c, chunksOfText(ndjsonOf(view)), {
     call,
     revision,
     served,

@@ -4,11 +4,11 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { SessionRef } from "@raftkv/core/kv";
-import { SessionUse } from "@raftkv/core/session-use/internal";
+import { SessionIdleTracker } from "@raftkv/core/session-use/internal";
 import type { Clock } from "../host/host.ts";
 
 interface Session {
-  readonly use: SessionUse;
+  readonly use: SessionIdleTracker;
   lastSequence: number;
   /** The sequence numbers in use, oldest first. */
   readonly pending: Set<number>;
@@ -49,7 +49,7 @@ export class SessionPool {
       }
       this.#opening ??= this.#open()
         .then((id) => {
-          const use = new SessionUse(this.#clock);
+          const use = new SessionIdleTracker(this.#clock);
           this.#sessions.set(id, { use, lastSequence: 0, pending: new Set() });
         })
         .finally(() => this.#opening = null);

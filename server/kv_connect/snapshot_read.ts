@@ -15,7 +15,7 @@ import {
 } from "@raftkv/core/kv-connect";
 import { type DatabaseCall, read } from "./call.ts";
 import { entryOf, versionstampOf } from "./entries.ts";
-import { type Pieces, WINDOW_BYTES } from "../flow/mod.ts";
+import { type ChunkSource, WINDOW_BYTES } from "../flow/mod.ts";
 import { runSteps, type Steps, workOfBytes } from "../steps.ts";
 
 /**
@@ -69,7 +69,7 @@ export interface LargeRead {
    * Returns the response as a stream of chunks. Each range is prefixed with its size, so the
    * response is encoded twice: once to measure it, and once to send it.
    */
-  chunks(): Promise<Pieces>;
+  chunks(): Promise<ChunkSource>;
 }
 
 /**
@@ -132,7 +132,7 @@ class RangeReader implements LargeRead {
     return this.#run(this.#encode(this.#wanted.map((each) => this.#find(each))));
   }
 
-  async chunks(): Promise<Pieces> {
+  async chunks(): Promise<ChunkSource> {
     return this.#encodeInChunks(await this.#run(this.#measure()));
   }
 

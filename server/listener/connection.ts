@@ -76,7 +76,7 @@ export async function writeAll(stream: ByteStream, bytes: Uint8Array): Promise<v
 }
 
 /** Ends a connection at once, if it has not ended. */
-export function end(stream: ByteStream): void {
+export function closeQuietly(stream: ByteStream): void {
   try {
     stream.close();
   } catch {

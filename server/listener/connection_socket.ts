@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
 import { freeBytes } from "@raftkv/core/internal";
 import { type Reservation, UNRESERVED_BYTES } from "../flow/mod.ts";
-import { type Connection, type ConnectionOptions, end, writeAll } from "./connection.ts";
+import { closeQuietly, type Connection, type ConnectionOptions, writeAll } from "./connection.ts";
 import { groupPartsForWrites, joinParts } from "./joined_parts.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
@@ -118,7 +118,7 @@ export class ConnectionSocket extends Duplex implements Connection {
 
   override _destroy(error: Error | null, onDone: Done): void {
     this.#reservation?.end();
-    end(this.#stream);
+    closeQuietly(this.#stream);
     onDone(error);
   }
 }

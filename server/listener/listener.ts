@@ -31,9 +31,14 @@
 // - An error of `accept` or of one connection never ends the listener.
 
 import type { Duplex } from "node:stream";
-import { Reminder } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder/internal";
 import { isOutOfFiles } from "@raftkv/storage";
-import { type Connection, type ConnectionOptions, Connections, end } from "./connection.ts";
+import {
+  closeQuietly,
+  type Connection,
+  type ConnectionOptions,
+  Connections,
+} from "./connection.ts";
 import { ConnectionSocket } from "./connection_socket.ts";
 import { Http1Connection } from "./http1/connection.ts";
 import { Http2Connection } from "./http2/connection.ts";
@@ -84,7 +89,7 @@ class PortListener implements NodeListener {
    * the reads that finish a handshake would wait behind all new handshakes of a burst.
    */
   readonly #handshakes: Admission;
-  readonly #refusals = new Reminder();
+  readonly #refusals = new LogThrottle();
   #isClosing = false;
 
   constructor(options: ListenerOptions) {
@@ -193,7 +198,7 @@ class PortListener implements NodeListener {
       await this.#serve(admitted, accepted);
     } catch {
       // The client has left, its handshake has failed, or a limit has ended it.
-      end(stream);
+      closeQuietly(stream);
     } finally {
       this.#reserve.onServed(incoming);
     }
@@ -206,7 +211,7 @@ class PortListener implements NodeListener {
   async #handshake(admitted: AdmittedConnection, tls: TlsServer): Promise<NegotiatedConnection> {
     const { incoming, isInReserve } = admitted;
     const { nowMs } = this.#connections;
-    const close = () => end(incoming.stream);
+    const close = () => closeQuietly(incoming.stream);
     const waiting = {
       waitingSinceMs: nowMs,
       deadlineMs: nowMs + this.#options.limits.headersMsMax,

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { lastingBytes } from "@raftkv/core/internal";
+import { copyIfTransient } from "@raftkv/core/internal";
 import type { ListenAddress } from "../config/listen_address.ts";
 import { failureResponse, type HttpHandler } from "./message.ts";
 import { listen } from "./listener.ts";
@@ -52,9 +52,9 @@ export function listenPlain(address: ListenAddress, handle: HttpHandler): Listen
       const failure = origins.denialOf({ method, origin: headers.get("origin"), host });
       if (failure !== null) return failureResponse(failure);
       // The listener frees large bodies after use, and a program may keep its own.
-      const response = await handle({ ...request, body: lastingBytes(request.body) });
+      const response = await handle({ ...request, body: copyIfTransient(request.body) });
       const { body } = response;
-      return body instanceof Uint8Array ? { ...response, body: lastingBytes(body) } : response;
+      return body instanceof Uint8Array ? { ...response, body: copyIfTransient(body) } : response;
     },
     onPeerSocket: (socket) => socket.terminate(),
     onClientSocket: (socket) =>

@@ -5,7 +5,7 @@
 // anyone, but only for a short time.
 
 import type { Clock, IncomingConnection, Timer } from "../host/host.ts";
-import { end } from "./connection.ts";
+import { closeQuietly } from "./connection.ts";
 
 /** Most connections in the reserve. */
 export const RESERVE_CONNECTIONS = 32;
@@ -68,7 +68,7 @@ export class PortReserve {
 
   #end(incoming: IncomingConnection): void {
     this.onServed(incoming);
-    end(incoming.stream);
+    closeQuietly(incoming.stream);
   }
 
   /**

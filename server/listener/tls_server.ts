@@ -2,7 +2,7 @@
 
 import type { TLSSocket, TLSSocketOptions } from "node:tls";
 import { ApiError } from "@raftkv/core/api";
-import { peerChainOf, type Shown } from "@raftkv/transport/internal";
+import { peerChainOf, type PresentedCertificates } from "@raftkv/transport/internal";
 import type { Credentials } from "../auth/credentials.ts";
 import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_connections.ts";
 import type { Certificates } from "../config/credential_files.ts";
@@ -104,7 +104,7 @@ export class TlsServer {
   #restartOptionsFor(socket: TLSSocket, certificates: Certificates): TLSSocketOptions[] {
     const shown = presentedCertificateOf(socket);
     if (!socket.isSessionReused() || shown.chain().length === 0) return [];
-    if (this.#clients.judge(shown).kind === "accepted") return [];
+    if (this.#clients.verify(shown).kind === "accepted") return [];
     const otherVersion = socket.getProtocol() === "TLSv1.3" ? "TLSv1.2" : "TLSv1.3";
     const full = serverOptionsOf(certificates, otherVersion);
     // A client that lacks the other TLS version drops its session after the fatal alert (RFC 5246,
@@ -121,7 +121,7 @@ export class TlsServer {
 const RESUMED_ADVICE =
   "The TLS session was resumed: restart the client if it has a new certificate";
 
-function presentedCertificateOf(socket: TLSSocket): Shown {
+function presentedCertificateOf(socket: TLSSocket): PresentedCertificates {
   return { chain: () => peerChainOf(socket), role: { kind: "client" } };
 }
 

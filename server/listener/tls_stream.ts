@@ -16,7 +16,7 @@ import { nextTick } from "node:process";
 import { Duplex } from "node:stream";
 import { TLSSocket, type TLSSocketOptions } from "node:tls";
 import { ByteWriter } from "@raftkv/core/codec";
-import { end, writeAll } from "./connection.ts";
+import { closeQuietly, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
@@ -137,7 +137,7 @@ export class TlsStream implements ByteStream {
     this.#restartable = null;
     // The runtime never frees a socket that is destroyed before its start.
     if (this.#held === null) this.#destroySocket();
-    end(this.#raw);
+    closeQuietly(this.#raw);
     this.#failWrite(CLOSED);
     this.#onEnd();
   }

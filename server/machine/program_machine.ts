@@ -14,10 +14,10 @@ import {
   APPLIED_VERSION,
   declaredVersionsOf,
   decodeMachineEntry,
-  drawStoreId,
   encodeMachineEntry,
   encodeMachineSnapshot,
-  FIRST_HEAD,
+  generateStoreId,
+  INITIAL_MACHINE_HEAD,
   type MachineHead,
   type MachineSnapshot,
   machineSnapshotReader,
@@ -67,7 +67,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   /** Returns whether the node is the only member of its cluster. */
   isSoleMember: () => boolean = () => false;
   readonly #definition: StateMachineDefinition<State, Command, Result, Query, Answer>;
-  #head: MachineHead = FIRST_HEAD;
+  #head: MachineHead = INITIAL_MACHINE_HEAD;
   #state: State;
   #savedBytes = 0;
   #hasExecuted = false;
@@ -147,7 +147,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
       kind: "set_version",
       clusterVersion: stateVersion,
       version: machineVersion,
-      storeId: drawStoreId(random),
+      storeId: generateStoreId(random),
     });
   }
 

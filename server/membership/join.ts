@@ -4,7 +4,7 @@
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import {
-  judge,
+  checkNodeIdentity,
   type MemberList,
   type OwnMembership,
   recoveredEntries,
@@ -66,7 +66,7 @@ export interface JoinRequest extends JoiningNode {
 }
 
 /** The ids and members that a node receives when the cluster has added it. */
-export interface Joined {
+export interface JoinResult {
   readonly clusterId: string;
   readonly nodeId: NodeId;
   /** All members, this node among them. */
@@ -80,7 +80,7 @@ export interface Joined {
  *
  * @throws {JoinRefusedError} if the cluster refuses to add it
  */
-export async function joinCluster(request: JoinRequest): Promise<Joined> {
+export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
   const { replaces, url: own } = request;
   let hasProbed = false;
   return await retry(request, async (url) => {
@@ -142,7 +142,7 @@ export interface HealRequest extends JoiningNode {
  * @throws {ConfigError} if neither the list nor the cluster has the node's URL for it
  * @throws {JoinRefusedError} if the cluster refuses to add it, or a listed member leads another cluster
  */
-export async function healEmptyNode(request: HealRequest): Promise<Joined | null> {
+export async function healEmptyNode(request: HealRequest): Promise<JoinResult | null> {
   const { node, others } = request;
   const reporter = new JoinReporter(request);
   for (let round = 0;; round++) {
@@ -158,7 +158,12 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
         return { member, answer: result.kind === "empty" ? "empty" : responderMemberList(result) };
       }),
     );
-    const verdict = judge({ kind: "survey", own: node, surveys, leaders: leadersAmong(results) });
+    const verdict = checkNodeIdentity({
+      kind: "survey",
+      own: node,
+      surveys,
+      leaders: leadersAmong(results),
+    });
     throwIfStopped(verdict, node.id);
     if (verdict.action === "continue") {
       checkListedUrl(request.config, node.id);
@@ -200,7 +205,7 @@ async function rejoin(
     readonly witnesses: readonly Member[];
     readonly results: ReadonlyMap<Member, MembersResult>;
   },
-): Promise<Joined | { readonly url: string; readonly problem: string }> {
+): Promise<JoinResult | { readonly url: string; readonly problem: string }> {
   const { id: name, url: own } = request.node;
   const led = witnesses.flatMap((member) => {
     const result = results.get(member);
@@ -250,7 +255,7 @@ function whyWaiting(result: MembersResult): string {
 async function askToHeal(
   memberUrl: string,
   request: JoiningNode & { readonly url: string; readonly name?: string },
-): Promise<Joined | string> {
+): Promise<JoinResult | string> {
   const { url, name, run } = request;
   const heal = name === undefined ? { url } : { url, name };
   // Allow extra time: the member resolves this node's host name, and checks that its URL leads to
@@ -300,7 +305,7 @@ export async function findMembers(
       continue;
     }
     const { list } = result;
-    const verdict = judge({ kind: "member_list_at_start", own, list });
+    const verdict = checkNodeIdentity({ kind: "member_list_at_start", own, list });
     throwIfStopped(verdict, self.id as NodeId);
     if (verdict.reason === "member") return list.members;
     if (verdict.reason === "other_store") {
@@ -398,7 +403,7 @@ function unusedMemberAt(url: string, { members }: MembersAnswer): MemberJson | u
   );
 }
 
-function joinedAs({ id }: MemberJson, { clusterId, members }: MemberList): Joined {
+function joinedAs({ id }: MemberJson, { clusterId, members }: MemberList): JoinResult {
   return { clusterId, nodeId: id as NodeId, members };
 }
 

@@ -13,10 +13,10 @@ import { urlOfAddress } from "../config/listen_address.ts";
  *
  * @returns 32 lower-case hex digits
  */
-export function firstClusterId(config: NodeConfig, nodeId: NodeId): string {
+export function bootstrapClusterId(config: NodeConfig, nodeId: NodeId): string {
   const members = config.members.length > 0
     ? config.members
-    : [{ id: nodeId, url: namedUrlOf(config, nodeId) ?? urlOfAddress(config) }];
+    : [{ id: nodeId, url: configuredUrlOf(config, nodeId) ?? urlOfAddress(config) }];
   const lines = members.map(({ id, url }) => `${id}=${url}\n`).sort().join("");
   return createHash("sha256").update(lines).digest("hex").slice(0, 32);
 }
@@ -25,7 +25,7 @@ export function firstClusterId(config: NodeConfig, nodeId: NodeId): string {
  * Returns the node's URL according to `--advertise` or else `--cluster`. Returns null if neither
  * has one, as when the id in the node's directory is not in the list.
  */
-export function namedUrlOf(
+export function configuredUrlOf(
   { url, isAdvertised, members }: NodeConfig,
   nodeId: NodeId,
 ): string | null {

@@ -17,7 +17,7 @@ import type { Credentials } from "../auth/credentials.ts";
 import { memberTokenOf } from "../auth/tokens.ts";
 import { meshTimersOn } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
-import type { RunAtUrl } from "../service/services.ts";
+import type { ProcessProbeResult } from "../service/services.ts";
 
 /** The result of a request; `from` is the id of the node that responded, if it sent one. */
 export type MembersResult =
@@ -81,7 +81,7 @@ interface MembersRequest extends MembersClientOptions {
  * member is silent. A member whose name is still being resolved has not been asked, so it must not
  * count as silent. The resolver's own timeouts end each lookup.
  */
-export const UNTIL_LOOKED_UP = { lookupMsMax: Infinity } as const;
+export const WAIT_FOR_DNS = { lookupMsMax: Infinity } as const;
 
 /** Asks the node at a URL for the members, or for the change in `body`. */
 export async function askMembers(url: string, request: MembersRequest): Promise<MembersResult> {
@@ -107,7 +107,10 @@ export async function askMembers(url: string, request: MembersRequest): Promise<
  * Returns the id of the process at `url` that is asking to heal, or the reason why nothing responds
  * there. The request carries no token, since a client has chosen the URL.
  */
-export async function runAt(url: string, request: MembersRequest): Promise<RunAtUrl> {
+export async function askProcessId(
+  url: string,
+  request: MembersRequest,
+): Promise<ProcessProbeResult> {
   const response = await send(url, { ...request, isStale: true }, {});
   return "reason" in response ? response : { run: response.headers.get(STARTING_HEADERS.run) };
 }
@@ -128,7 +131,7 @@ async function send(
     lookupMsMax: request.lookupMsMax ?? LOOKUP_MS_MAX,
     isLookingUp: () => host.network.isLookingUp(ended),
   };
-  const limitMs = timeoutMs + TRANSFER_MS;
+  const limitMs = timeoutMs + RESPONSE_TRANSFER_MS;
   using limits = new DisposableStack();
   try {
     const at = `${url}/cluster/members?timeout=${timeoutMs}ms${consistency}`;
@@ -161,7 +164,7 @@ async function send(
  * Asks the node at a URL for the member list in its own log, by a stale read. Returns null if it
  * sends none.
  */
-export async function askRoster(
+export async function askMemberList(
   url: string,
   request: MembersRequest,
 ): Promise<RosterAnswer | null> {
@@ -190,7 +193,7 @@ function listIn(response: MembersAnswer, headers: Headers): MemberList {
 }
 
 /** Extra time beyond the request's timeout, for the response to travel back. */
-export const TRANSFER_MS = 1_000;
+export const RESPONSE_TRANSFER_MS = 1_000;
 
 function parseResult(text: string, headers: Headers): MembersResult {
   const from = parseNodeId(headers.get("raftkv-node") ?? "");

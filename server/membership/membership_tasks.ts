@@ -7,7 +7,7 @@
 // touch with it.
 //
 // Every data directory therefore has a random incarnation, which the configuration records.
-// ../node/start_node.ts gives a node its identity, and core/identity/verdict.ts decides that it has
+// ../node/start_node.ts gives a node its identity, and core/identity/stop_decision.ts decides that it has
 // lost it.
 //
 // This file starts the tasks of a running node. They choose its peers (peer_connections.ts), find
@@ -28,7 +28,7 @@
 // cannot corrupt it. `https:` URLs prevent that.
 
 import { isFromSelf } from "@raftkv/core/identity/internal";
-import { judge } from "@raftkv/core/internal";
+import { checkNodeIdentity } from "@raftkv/core/internal";
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { Input } from "@raftkv/core/replica";
 import type { SocketMesh } from "@raftkv/transport/internal";
@@ -37,7 +37,7 @@ import type { AdminService } from "../service/services.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { PeerDiscovery } from "./peer_discovery.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
-import { askRoster } from "./members_client.ts";
+import { askMemberList } from "./members_client.ts";
 import { PeerConnections } from "./peer_connections.ts";
 import { RemovalCheck, type RemovalCheckOptions } from "./removal_check.ts";
 import { watchListedCluster } from "./start_checks.ts";
@@ -87,7 +87,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       signal,
       isOwn: async (url) => {
         const own = memberList();
-        const answer = await askRoster(url, { ...options, timeoutMs });
+        const answer = await askMemberList(url, { ...options, timeoutMs });
         return answer !== null && isFromSelf(answer, own);
       },
       move: (move, expectedIndex) => {
@@ -101,7 +101,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   const { snapshotIndex } = replica.status();
   const listed = { clusterId: options.listedClusterId, members: options.listed };
   watchListedCluster(() => ({ ...memberList(), snapshotIndex, listed }), options).catch((error) => {
-    if (!signal.aborted) options.onVerdict(judge({ kind: "failure", error }));
+    if (!signal.aborted) options.onIdentityDecision(checkNodeIdentity({ kind: "failure", error }));
   });
 
   let configuration: Configuration | null = null;

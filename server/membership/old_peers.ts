@@ -11,7 +11,7 @@ import { meshTimersOn, sleep } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 import { discoveryPauseMs } from "./peer_discovery.ts";
-import { runAt, UNTIL_LOOKED_UP } from "./members_client.ts";
+import { askProcessId, WAIT_FOR_DNS } from "./members_client.ts";
 
 /** The empty node that listens for its former peers. */
 export interface OldPeersOptions {
@@ -26,7 +26,7 @@ export interface OldPeersOptions {
  * Listens for the former peers of an empty node. It accepts peer discovery from any node that knows
  * the cluster secret, but opens no links.
  */
-export class OldPeers implements AsyncDisposable {
+export class FormerPeerListener implements AsyncDisposable {
   readonly #options: OldPeersOptions;
   readonly #mesh: SocketMesh;
   readonly #heard = new AbortController();
@@ -82,7 +82,13 @@ export class OldPeers implements AsyncDisposable {
     try {
       // The peers must first resolve this node's host name. A request to its own URL takes about as
       // long.
-      await runAt(node.url, { host, credentials, ...UNTIL_LOOKED_UP, timeoutMs: 0, signal: ended });
+      await askProcessId(node.url, {
+        host,
+        credentials,
+        ...WAIT_FOR_DNS,
+        timeoutMs: 0,
+        signal: ended,
+      });
       await sleep(host.clock, waitMs, ended);
     } catch (error) {
       if (!ended.aborted) throw error;

@@ -4,7 +4,12 @@
 // waits for the response.
 
 import type { Transport } from "@raftkv/core";
-import { judge, type MemberList, type OwnMembership, type Verdict } from "@raftkv/core/internal";
+import {
+  checkNodeIdentity,
+  type IdentityDecision,
+  type MemberList,
+  type OwnMembership,
+} from "@raftkv/core/internal";
 import type { Member } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { AuthenticatedDiscoveryMessage } from "@raftkv/transport/internal";
@@ -45,7 +50,7 @@ export interface RemovalCheckOptions extends MembersClientOptions {
    * Acts on a decision, for example by stopping the node. It may be called with the same decision
    * again until the node has stopped.
    */
-  readonly onVerdict: (verdict: Verdict) => void;
+  readonly onIdentityDecision: (verdict: IdentityDecision) => void;
 }
 
 /**
@@ -86,9 +91,11 @@ export class RemovalCheck {
    * Checks the node's own log for its removal. Call it when the leader or the members have changed.
    */
   update(): void {
-    const { replica, signal, onVerdict } = this.#options;
+    const { replica, signal, onIdentityDecision: onIdentityDecision } = this.#options;
     if (replica.leaderId !== null) this.#roundsWithoutLeader = 0;
-    if (replica.isRemoved && !signal.aborted) onVerdict(judge({ kind: "removed" }));
+    if (replica.isRemoved && !signal.aborted) {
+      onIdentityDecision(checkNodeIdentity({ kind: "removed" }));
+    }
   }
 
   /**
@@ -98,12 +105,15 @@ export class RemovalCheck {
   onDiscoveryMessage(
     { from: witness, url, configuration: { members } }: AuthenticatedDiscoveryMessage,
   ): void {
-    if (judge({ kind: "discovery", own: this.#own, members }).reason !== "needs_confirmation") {
+    if (
+      checkNodeIdentity({ kind: "discovery", own: this.#own, members }).reason !==
+        "needs_confirmation"
+    ) {
       return;
     }
     this.#ask(url, (list) => {
-      this.#options.onVerdict(
-        judge({ kind: "conflicting_membership", own: this.#own, witness, list }),
+      this.#options.onIdentityDecision(
+        checkNodeIdentity({ kind: "conflicting_membership", own: this.#own, witness, list }),
       );
     });
   }
@@ -130,7 +140,7 @@ export class RemovalCheck {
     const { replica, transport } = this.#options;
     if (replica.leaderId === null) this.#roundsWithoutLeader++;
     const unconfirmedIds = this.#unconfirmedPeers.map(({ id }) => id);
-    // On an empty node, `askWhileEmpty` already queries the members, and `SecondStoreGuard` fences
+    // On an empty node, `pollMembersWhileEmpty` already queries the members, and `SecondStoreGuard` fences
     // the directory if necessary.
     const peers = replica.configurationIndex === 0 ? [] : replica.peers;
     this.#unconfirmedPeers = peers.filter(({ id }) =>
@@ -167,9 +177,9 @@ export class RemovalCheck {
   }
 
   #onList(memberUrl: string, list: MemberList): void {
-    const { onMembers, onVerdict } = this.#options;
-    const verdict = judge({ kind: "member_list", own: this.#own, list });
-    onVerdict(verdict);
+    const { onMembers, onIdentityDecision: onIdentityDecision } = this.#options;
+    const verdict = checkNodeIdentity({ kind: "member_list", own: this.#own, list });
+    onIdentityDecision(verdict);
     if (verdict.reason === "other_store") return this.#reportOtherStore(memberUrl);
     this.#reported.delete(memberUrl);
     if (verdict.reason !== "member" || !this.#isSearchingForLeader) return;

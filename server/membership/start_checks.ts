@@ -1,25 +1,25 @@
 // The identity checks that a node makes at and shortly after its start. removal_check.ts has those
-// that run for its whole life, and core/identity/verdict.ts decides on the results.
+// that run for its whole life, and core/identity/stop_decision.ts decides on the results.
 
-import { judge, type ListedNode, type Verdict } from "@raftkv/core/internal";
+import { checkNodeIdentity, type IdentityDecision, type ListedNode } from "@raftkv/core/internal";
 import { hasName, type Member, type RaftTiming } from "@raftkv/core/raft";
 import type { SecondStoreGuard } from "@raftkv/core/replica";
 import { sleep } from "../host/clock.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
+  askMemberList,
   askMembers,
-  askRoster,
   type MembersClientOptions,
   responderMemberList,
-  UNTIL_LOOKED_UP,
+  WAIT_FOR_DNS,
 } from "./members_client.ts";
-import { LIST_ONLY_FOUNDS } from "./stop_errors.ts";
+import { CLUSTER_FLAG_ADVICE } from "./stop_errors.ts";
 
 /** A node that has just begun to run. */
 interface StartCheckOptions extends MembersClientOptions {
   readonly timing: RaftTiming;
   readonly onEvent: (event: NodeEvent) => void;
-  readonly onVerdict: (verdict: Verdict) => void;
+  readonly onIdentityDecision: (verdict: IdentityDecision) => void;
 }
 
 /**
@@ -30,13 +30,13 @@ interface StartCheckOptions extends MembersClientOptions {
 export async function checkListedCluster(
   own: ListedNode,
   client: MembersClientOptions,
-): Promise<Verdict> {
+): Promise<IdentityDecision> {
   const others = own.listed.members.filter(({ id }) => !hasName(own.nodeId, id));
   const surveys = await Promise.all((needsConfirmation(own) ? others : []).map(async (member) => {
-    const request = { ...client, ...UNTIL_LOOKED_UP, timeoutMs: LISTED_CLUSTER_TIMEOUT_MS };
-    return { member, answer: await askRoster(member.url, request) };
+    const request = { ...client, ...WAIT_FOR_DNS, timeoutMs: LISTED_CLUSTER_TIMEOUT_MS };
+    return { member, answer: await askMemberList(member.url, request) };
   }));
-  return judge({ kind: "listed_cluster", own, surveys });
+  return checkNodeIdentity({ kind: "listed_cluster", own, surveys });
 }
 
 /**
@@ -49,26 +49,27 @@ export async function watchListedCluster(
   node: StartCheckOptions,
 ): Promise<void> {
   if (!needsConfirmation(own())) return;
-  const problem = `The node is the only member of its cluster. ${LIST_ONLY_FOUNDS}`;
+  const problem = `The node is the only member of its cluster. ${CLUSTER_FLAG_ADVICE}`;
   node.onEvent({ kind: "list_ignored", problem });
   const { clock } = node.host;
   const untilMs = clock.nowMs() + WATCH_DURATION_MS;
   while (clock.nowMs() < untilMs) {
     await sleep(clock, PAUSE_MS, node.signal);
-    node.onVerdict(await checkListedCluster(own(), node));
+    node.onIdentityDecision(await checkListedCluster(own(), node));
   }
 }
 
 function needsConfirmation(own: ListedNode): boolean {
-  return judge({ kind: "listed_cluster", own, surveys: [] }).reason === "needs_confirmation";
+  return checkNodeIdentity({ kind: "listed_cluster", own, surveys: [] }).reason ===
+    "needs_confirmation";
 }
 
 /**
  * While the node is empty, repeatedly asks the listed members for their member lists, and passes
  * those to the guard.
  */
-export function askWhileEmpty(guard: SecondStoreGuard, node: StartCheckOptions): void {
-  const { host: { clock }, timing, signal, onVerdict } = node;
+export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckOptions): void {
+  const { host: { clock }, timing, signal, onIdentityDecision: onIdentityDecision } = node;
   const ask = async ({ id: member, url }: Member) => {
     const softTimeout = {
       limitMs: timing.electionTimeoutMsMin,
@@ -78,14 +79,16 @@ export function askWhileEmpty(guard: SecondStoreGuard, node: StartCheckOptions):
       // Every release serves a stale read, even without a leader.
       const result = await askMembers(url, {
         ...node,
-        ...UNTIL_LOOKED_UP,
+        ...WAIT_FOR_DNS,
         timeoutMs: MEMBER_LIST_TIMEOUT_MS,
         softTimeout,
         isStale: true,
       });
       if (result.kind === "keeps_data") {
         const { clusterId } = result;
-        onVerdict(judge({ kind: "member_cannot_start", own: guard.roster, member, clusterId }));
+        onIdentityDecision(
+          checkNodeIdentity({ kind: "member_cannot_start", own: guard.roster, member, clusterId }),
+        );
       }
       guard.onAnswer(member, responderMemberList(result));
       await sleep(clock, timing.electionTimeoutMsMin / 2, signal);

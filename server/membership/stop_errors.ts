@@ -1,8 +1,13 @@
-// The errors of a node that stops itself, with the cause and the remedies. core/identity/verdict.ts
+// The errors of a node that stops itself, with the cause and the remedies. core/identity/stop_decision.ts
 // decides when it does.
 
 import { unreachable } from "@raftkv/core";
-import type { MemberList, OwnMembership, Stop, Verdict } from "@raftkv/core/internal";
+import type {
+  IdentityDecision,
+  MemberList,
+  OwnMembership,
+  StopDecision,
+} from "@raftkv/core/internal";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { ConfigError } from "../config/config_sources.ts";
 
@@ -63,16 +68,16 @@ export class JoinRefusedError extends Error {
 
 /** Aborts a node's start by throwing the matching error, if the decision is to exit or to fence. */
 export function throwIfStopped(
-  verdict: Verdict,
+  verdict: IdentityDecision,
   nodeId: NodeId,
-): asserts verdict is Exclude<Verdict, Stop> {
+): asserts verdict is Exclude<IdentityDecision, StopDecision> {
   if (verdict.action === "continue" || verdict.action === "wait") return;
   // A node may not know its URL before it has opened its port.
-  throw errorOf(verdict, { id: nodeId, url: "URL" });
+  throw stopErrorOf(verdict, { id: nodeId, url: "URL" });
 }
 
 /** Returns the error that a node ends with after a decision to exit or to fence. */
-export function errorOf({ action, reason }: Stop, self: Member): unknown {
+export function stopErrorOf({ action, reason }: StopDecision, self: Member): unknown {
   const { id } = self;
   if (action === "fence") {
     return "error" in reason ? reason.error : new NotAMemberError(id, explainFence(reason, self));
@@ -101,7 +106,7 @@ export function errorOf({ action, reason }: Stop, self: Member): unknown {
       return new ConfigError(
         "--cluster",
         `${member.id} at ${member.url} belongs to cluster ${listed.clusterId}, but this node's data ` +
-          `belongs to ${clusterId}: Correct the list, and keep this directory. ${LIST_ONLY_FOUNDS}`,
+          `belongs to ${clusterId}: Correct the list, and keep this directory. ${CLUSTER_FLAG_ADVICE}`,
       );
     }
     default:
@@ -114,7 +119,7 @@ export function errorOf({ action, reason }: Stop, self: Member): unknown {
  * marker.
  */
 export function explainFence(
-  reason: Extract<Stop, { action: "fence" }>["reason"],
+  reason: Extract<StopDecision, { action: "fence" }>["reason"],
   self: Member,
 ): string {
   const { id } = self;
@@ -190,7 +195,7 @@ export function explainOtherCluster({ clusterId }: { readonly clusterId: string 
 }
 
 /** The advice to a node with data whose list would bootstrap a different cluster. */
-export const LIST_ONLY_FOUNDS =
+export const CLUSTER_FLAG_ADVICE =
   "--cluster only bootstraps a new cluster: to add members, start this node without it, and the " +
   "others with --join on empty directories";
 

@@ -25,7 +25,7 @@ import { rpcAttributesOf } from "./rpc_span.ts";
 import type { Clock } from "../host/host.ts";
 
 /** A request in progress, with what is needed to record its duration and end its trace span. */
-export interface Observation {
+export interface RequestInProgress {
   readonly caller: Caller;
   readonly startMs: number;
   readonly span: Span | undefined;
@@ -90,7 +90,7 @@ export class RouteMonitor {
    *
    * @param request `in_process` for a call of the node's own program, which is part of the active trace.
    */
-  begin(caller: Caller, request?: TracedRequest | "in_process"): Observation {
+  begin(caller: Caller, request?: TracedRequest | "in_process"): RequestInProgress {
     return { caller, startMs: this.#clock.nowMs(), span: this.#startSpan(request) };
   }
 
@@ -98,7 +98,7 @@ export class RouteMonitor {
    * Records that a gRPC call begins. The caller must later call {@linkcode count}, and end the span
    * itself.
    */
-  beginRpc(caller: Caller, request: TracedRequest): Observation {
+  beginRpc(caller: Caller, request: TracedRequest): RequestInProgress {
     const startMs = this.#clock.nowMs();
     if (this.#tracer === null) return { caller, startMs, span: undefined };
     const name = this.labels.route.slice("/".length);
@@ -128,14 +128,18 @@ export class RouteMonitor {
   }
 
   /** Notes that a request has its response. */
-  end(observation: Observation, status: number, revision: number | string = 0): void {
+  end(observation: RequestInProgress, status: number, revision: number | string = 0): void {
     this.count(observation, status, revision);
     if (status >= 500) observation.span?.setStatus({ code: SpanStatusCode.ERROR });
     observation.span?.end();
   }
 
   /** Counts and logs a request, and leaves its span open. */
-  count({ caller, startMs, span }: Observation, status: number, revision: number | string): void {
+  count(
+    { caller, startMs, span }: RequestInProgress,
+    status: number,
+    revision: number | string,
+  ): void {
     const durationMs = this.#clock.nowMs() - startMs;
     this.durations.observe(durationMs);
     this.counts.set(status, (this.counts.get(status) ?? 0) + 1);

@@ -3,7 +3,7 @@
 
 import type { HostJson } from "@raftkv/core/api";
 import type { LogIndex, Member, NodeId, NodeStatus } from "@raftkv/core/raft";
-import { Reminder } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder/internal";
 import type { NodeEvent } from "./node_events.ts";
 
 /**
@@ -99,7 +99,7 @@ type Report = (kind: "stalled" | "stall_ended", waitedMs: number) => void;
  */
 class StallTimer {
   readonly #report: Report;
-  readonly #reminder = new Reminder();
+  readonly #reminder = new LogThrottle();
   #position: number | null = null;
   #ms = 0;
   #isReported = false;

@@ -6,7 +6,7 @@ import { VERSIONS } from "@raftkv/core/internal";
 import type { Command, CommandResult } from "@raftkv/core/kv";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { LOOKUP_MS_MAX } from "@raftkv/transport/internal";
-import { runAt, TRANSFER_MS } from "../membership/members_client.ts";
+import { askProcessId, RESPONSE_TRANSFER_MS } from "../membership/members_client.ts";
 import {
   checkMembersFit,
   membershipFailureOf,
@@ -18,7 +18,7 @@ import type {
   ChangeRequest,
   Membership,
   NewLeader,
-  RunAtUrl,
+  ProcessProbeResult,
   StoreView,
   TimeLimit,
 } from "../service/services.ts";
@@ -44,12 +44,12 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
     this.#closed.abort(new ApiError("stopping"));
   }
 
-  async runAt(url: string, limit: TimeLimit): Promise<RunAtUrl> {
+  async runAt(url: string, limit: TimeLimit): Promise<ProcessProbeResult> {
     const { host, credentials } = this.#options;
     const { signal } = this.#closed;
     const timeoutMs = Math.min(limit.timeoutMs, REACH_MS_MAX);
-    const lookupMsMax = Math.min(limit.timeoutMs - timeoutMs - TRANSFER_MS, LOOKUP_MS_MAX);
-    return await runAt(url, { host, credentials, timeoutMs, lookupMsMax, signal });
+    const lookupMsMax = Math.min(limit.timeoutMs - timeoutMs - RESPONSE_TRANSFER_MS, LOOKUP_MS_MAX);
+    return await askProcessId(url, { host, credentials, timeoutMs, lookupMsMax, signal });
   }
 
   async changeMembership(

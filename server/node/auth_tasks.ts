@@ -56,7 +56,7 @@ export class AuthTasks {
   /** Called after each cycle of the replica; advances whichever of the tasks are still open. */
   onCycle(nowMs: number): void {
     const { guard, isStopping } = this.#service;
-    if (guard.isBehind && this.#authIndex <= this.#service.status().appliedIndex) {
+    if (guard.hasPendingAuthChanges && this.#authIndex <= this.#service.status().appliedIndex) {
       guard.pendingAuth = null;
     }
     const mustEnable = this.#mustEnable;

@@ -3,14 +3,14 @@
 import { Origins } from "../config/origins.ts";
 import { ETCD_ERRORS } from "../etcd/protocol/status.ts";
 import { listenerHandler } from "../http/adapter.ts";
-import { createProbeApp } from "../http/app.ts";
-import { AT_ROOT } from "../http/context.ts";
+import { createStartupApp } from "../http/app.ts";
+import { ROOT_PATH_BINDINGS } from "../http/context.ts";
 import { startingEtcdRoutes } from "../http/etcd_routes.ts";
 import { refuseCall } from "../listener/grpc.ts";
 import { listen } from "../listener/listener.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeConfig } from "../config/config.ts";
-import type { OldPeers } from "../membership/old_peers.ts";
+import type { FormerPeerListener } from "../membership/old_peers.ts";
 import type { NodeApi } from "./node_options.ts";
 import type { NodeResources } from "./node_service.ts";
 import type { Node } from "./running_node.ts";
@@ -25,7 +25,7 @@ export class NodePort {
   /** Why the start is waiting, as `/health` shows it. */
   problem: string | undefined;
   /** While the node heals, accepts the connections of its former peers until the node runs. */
-  oldPeers: OldPeers | undefined;
+  oldPeers: FormerPeerListener | undefined;
   readonly #resources: NodeResources;
   readonly #opened: AsyncDisposableStack;
   #listener: NodeListener | null = null;
@@ -50,7 +50,7 @@ export class NodePort {
   #listen(headers: Record<string, string>, origins: Origins): NodeListener {
     const { host, config, budget, credentials, onEvent } = this.#resources;
     const { id, limits, dataDirectory } = config;
-    const starting = createProbeApp({ origins, headers });
+    const starting = createStartupApp({ origins, headers });
     starting.route("/", startingEtcdRoutes());
     const health = { status: "unavailable", nodeId: id ?? "", role: "learner", leaderId: null };
     starting.get(
@@ -67,7 +67,7 @@ export class NodePort {
       credentials,
       onRefusing: (reason) => onEvent({ kind: "refusing", reason }),
       handle: listenerHandler({
-        fetch: (request) => (this.node?.api.app ?? starting).fetch(request, AT_ROOT),
+        fetch: (request) => (this.node?.api.app ?? starting).fetch(request, ROOT_PATH_BINDINGS),
       }),
       handleGrpc: (stream) =>
         this.node?.api.serveGrpc(stream) ?? refuseCall(stream, ETCD_ERRORS.noLeader),

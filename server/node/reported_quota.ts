@@ -4,7 +4,7 @@
 // It never reports more than the cluster has recorded for it. So no restart raises the quota, and a store
 // that has filled its default quota stays full.
 
-import { quotaKeeping, quotasIn, recoveredEntries } from "@raftkv/core/internal";
+import { quotaForExistingStore, quotasIn, recoveredEntries } from "@raftkv/core/internal";
 import type { KvStateMachine } from "@raftkv/core/kv";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
@@ -68,7 +68,10 @@ export class ReportedQuota {
     service.readThen({ consistency: "linearizable" }, LIMIT, {
       resolve: () => {
         this.#phase = "settled";
-        this.#bytes = Math.min(this.#bytes, quotaKeeping(this.#machine.memory, this.fittingBytes));
+        this.#bytes = Math.min(
+          this.#bytes,
+          quotaForExistingStore(this.#machine.memory, this.fittingBytes),
+        );
       },
       reject: () => void (this.#phase = "behind"),
     });

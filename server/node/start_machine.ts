@@ -1,6 +1,6 @@
 // Starts a node that replicates a state machine of the program that runs it.
 
-import { isOfProgram } from "@raftkv/core/internal";
+import { isProgramMachineEntry } from "@raftkv/core/internal";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
 import type { Host } from "../host/host.ts";
@@ -110,7 +110,7 @@ function replicatedProgram(
   machine.isReadByOlderReleases = true;
   return {
     machine,
-    isForeign: (command) => command.payload.length > 0 && !isOfProgram(command),
+    isForeign: (command) => command.payload.length > 0 && !isProgramMachineEntry(command),
     checkLog: (entries) => machine.checkVersionsOf(entries),
     createApi: (given) => createMachineApi(new ProgramService({ ...given, machine }), given),
   };

@@ -14,7 +14,7 @@ import type { Callbacks, CallOptions, ReadConsistency, StoreService } from "../s
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 import type { WhenProposed } from "../service/requests/proposal_listeners.ts";
 import { Proposer } from "../service/requests/proposer.ts";
-import { type LeaseTerm, Renewals } from "../service/requests/renewals.ts";
+import { type LeaseLifetime, Renewals } from "../service/requests/renewals.ts";
 import { RevisionFeed } from "../service/watches/revision_feed.ts";
 import { ClusterVersion } from "../service/requests/cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
@@ -135,7 +135,7 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
    * Returns the TTL and the remaining time of a lease; null if the lease is unknown, or the node's
    * state may be old.
    */
-  #termOf(lease: number): LeaseTerm | null {
+  #termOf(lease: number): LeaseLifetime | null {
     const { machine, monitor } = this.#options;
     const term = this.hasState && this.servingLeaderId !== null ? machine.leaseTerm(lease) : null;
     // The store's clock moves only with entries.

@@ -134,7 +134,7 @@ export interface Membership {
  * The result of probing a URL. `run` is the id of the process there if it asks to heal, and null
  * for any other process. `reason` says why nothing responded.
  */
-export type RunAtUrl = { readonly run: string | null } | { readonly reason: string };
+export type ProcessProbeResult = { readonly run: string | null } | { readonly reason: string };
 
 /** The services of a node. */
 export interface Services<Service = StoreService> {
@@ -243,7 +243,7 @@ export interface AdminService {
   compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">>;
 
   /** Probes a URL to find out which process responds there, to verify a request to heal. */
-  runAt(url: string, limit: TimeLimit): Promise<RunAtUrl>;
+  runAt(url: string, limit: TimeLimit): Promise<ProcessProbeResult>;
 
   /**
    * Asks the leader to change the members and waits until the change is committed.

@@ -3,7 +3,7 @@
 import { FAILURES } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
 import { apiErrorOf } from "../service/calls/error_response.ts";
-import type { Observation, RouteMonitor } from "../monitor/route_monitor.ts";
+import type { RequestInProgress, RouteMonitor } from "../monitor/route_monitor.ts";
 import type { PendingCall, ServiceResponse } from "../service/calls/service_call.ts";
 import type { ResponseInfo } from "../service/response_info.ts";
 import type { Pipeline } from "../flow/mod.ts";
@@ -24,7 +24,7 @@ export class PendingRequest implements PendingCall<ServiceResponse> {
   readonly caller: Caller;
   readonly client: Responder;
   readonly #route: RouteMonitor;
-  readonly #observation: Observation;
+  readonly #observation: RequestInProgress;
 
   constructor(
     responder: Responder,

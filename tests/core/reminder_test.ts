@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { Reminder } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder/internal";
 
 Deno.test("Reminder logs a persistent problem at growing intervals up to an hour, and at once when it recurs", () => {
-  const reminder = new Reminder();
+  const reminder = new LogThrottle();
   const day = Array.from({ length: 86_400 }, (_, second) => second);
   const logged = day.filter((second) => reminder.isDue(1_000 * second));
   assertEquals(logged.slice(0, 4), [0, 10, 30, 70]);

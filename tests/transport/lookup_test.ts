@@ -55,7 +55,7 @@ Deno.test("a request that does its own DNS lookup is held back only while an ear
   const { lookups, running } = silentDns();
   let attempts = 0;
   const attempt = ({ signal }: AbortController, end: Promise<unknown>) =>
-    lookups.accompany({ host: "a.test", port: 1 }, signal, () => {
+    lookups.runWithParallelLookup({ host: "a.test", port: 1 }, signal, () => {
       attempts++;
       return end.then(() => signal.throwIfAborted());
     });
@@ -77,7 +77,11 @@ Deno.test("isAwaitedBy reports a request as waiting for DNS until a lookup at le
   const older = lookUp("a.test");
   const { signal } = new AbortController();
   const end = Promise.withResolvers<void>();
-  const attempt = lookups.accompany({ host: "a.test", port: 1 }, signal, () => end.promise);
+  const attempt = lookups.runWithParallelLookup(
+    { host: "a.test", port: 1 },
+    signal,
+    () => end.promise,
+  );
   running[0]!.end();
   assertEquals(lookups.isAwaitedBy(signal), true);
   running[1]!.end();

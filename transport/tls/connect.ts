@@ -11,7 +11,7 @@ import { connectTcp } from "../tcp.ts";
 import { hostOf } from "./names.ts";
 import { peerChainOf } from "./peer_chain.ts";
 import { loadSignatures } from "./signature.ts";
-import { type Shown, Trust } from "./trust.ts";
+import { CertificateVerifier, type PresentedCertificates } from "./trust.ts";
 
 /** Options of `connectTls`. */
 export interface ConnectTlsOptions {
@@ -29,7 +29,7 @@ export interface ConnectTlsOptions {
    * Called with the server's certificates once `ca` has accepted them, before the connection is
    * returned.
    */
-  readonly onServer?: ((shown: Shown) => void) | undefined;
+  readonly onServer?: ((shown: PresentedCertificates) => void) | undefined;
 }
 
 /**
@@ -42,7 +42,11 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
   const address = addressOf(new URL(url));
   if (ca === undefined) {
     await probeHandshake(address, signal);
-    return await systemLookups.accompany(address, signal, () => connectByRuntime(address, options));
+    return await systemLookups.runWithParallelLookup(
+      address,
+      signal,
+      () => connectByRuntime(address, options),
+    );
   }
   await loadSignatures();
   const host = hostOf(url);
@@ -61,8 +65,8 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
   });
   try {
     const chain = peerChainOf(socket);
-    const shown: Shown = { chain: () => chain, role: { kind: "server", host } };
-    const decision = new Trust(ca).judge(shown, Date.now());
+    const shown: PresentedCertificates = { chain: () => chain, role: { kind: "server", host } };
+    const decision = new CertificateVerifier(ca).verify(shown, Date.now());
     if (decision.kind === "refused" || !socket.authorized) {
       const reason = decision.kind === "refused" ? decision.reason : socket.authorizationError;
       throw new Error(`Refused the server's certificate: ${reason}`);

@@ -42,7 +42,7 @@ export function faultOfPath(
  * null.
  */
 export function faultOfDates(path: Path, nowMs: number): string | null {
-  const wrong = path.find((each) => !isCurrent(each, nowMs));
+  const wrong = path.find((each) => !isWithinValidity(each, nowMs));
   if (wrong === undefined) return null;
   const which = wrong === path[0] ? "The certificate" : `Its CA "${wrong.subject.text}"`;
   return nowMs > wrong.expiresMs
@@ -51,12 +51,12 @@ export function faultOfDates(path: Path, nowMs: number): string | null {
 }
 
 /** Whether a certificate is valid at a time. */
-export function isCurrent({ startsMs, expiresMs }: Certificate, nowMs: number): boolean {
+export function isWithinValidity({ startsMs, expiresMs }: Certificate, nowMs: number): boolean {
   return startsMs <= nowMs && nowMs <= expiresMs;
 }
 
 /** The message for a peer that presents a CA certificate as its own. */
-export const IS_AUTHORITY = "It is a CA certificate; issue one with basicConstraints=CA:FALSE";
+export const CA_AS_PEER_REASON = "It is a CA certificate; issue one with basicConstraints=CA:FALSE";
 
 function faultOfIssuers([leaf, ...issuers]: Path): string | null {
   for (const [at, issuer] of issuers.entries()) {
@@ -71,7 +71,7 @@ function faultOfIssuers([leaf, ...issuers]: Path): string | null {
       return `Its CA ${name} allows fewer intermediate CAs (pathlen)`;
     }
   }
-  return leaf.isAuthority === true && issuers.length > 0 ? IS_AUTHORITY : null;
+  return leaf.isAuthority === true && issuers.length > 0 ? CA_AS_PEER_REASON : null;
 }
 
 /**

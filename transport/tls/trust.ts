@@ -32,7 +32,7 @@ export type TrustDecision =
   | { readonly kind: "refused"; readonly reason: string };
 
 /** The certificates that a peer has presented, and whether it acts as a client or a server. */
-export interface Shown {
+export interface PresentedCertificates {
   /** Returns the peer's own certificate and then any others, in DER. */
   readonly chain: () => readonly Uint8Array[];
   readonly role: Role;
@@ -52,7 +52,7 @@ interface CachedDecision {
  * Verifies peers' certificates against one fixed list of CAs. A new list needs a new instance, so
  * that no cached decision outlives its CA.
  */
-export class Trust {
+export class CertificateVerifier {
   readonly #configured: ReadonlyMap<string, Certificate>;
   /**
    * An LRU cache of accepted chains, keyed by a hash of role and chain. Refused chains are not
@@ -65,7 +65,9 @@ export class Trust {
    * @param authorities The trusted CAs, as PEM text or already parsed. Malformed ones are skipped.
    */
   constructor(authorities: string | readonly Certificate[]) {
-    const all = typeof authorities === "string" ? parseAll(decodePem(authorities)) : authorities;
+    const all = typeof authorities === "string"
+      ? parseCertificates(decodePem(authorities))
+      : authorities;
     this.#configured = new Map(all.map((each) => [each.id, each]));
   }
 
@@ -78,7 +80,7 @@ export class Trust {
    * Verifies a peer's certificates at `nowMs`, in milliseconds since 1970. It never throws: an
    * error refuses the peer.
    */
-  judge({ chain, role }: Shown, nowMs: number): TrustDecision {
+  verify({ chain, role }: PresentedCertificates, nowMs: number): TrustDecision {
     try {
       return this.#verify(chain(), role, nowMs);
     } catch (error) {
@@ -116,7 +118,7 @@ export class Trust {
     if (leaf === null) return "It is not well-formed DER";
     let fault = faultOfFormat(leaf);
     if (fault !== null) return fault;
-    const search = new PathSearch(this.#configured, parseAll(sent));
+    const search = new PathSearch(this.#configured, parseCertificates(sent));
     try {
       for (const path of search.paths([leaf])) {
         const next = faultOfPath(path, { role, nowMs });
@@ -131,7 +133,7 @@ export class Trust {
 }
 
 /** Parses DER-encoded certificates, and skips the malformed ones. */
-export function parseAll(all: readonly Uint8Array[]): Certificate[] {
+export function parseCertificates(all: readonly Uint8Array[]): Certificate[] {
   return all.flatMap((der) => parseCertificate(der) ?? []);
 }
 

@@ -33,7 +33,7 @@ export interface HealthReport {
 }
 
 /** Builds the health report from the responses that {@linkcode survey} has collected. */
-export function judge({ given, found }: Survey): HealthReport {
+export function buildHealthReport({ given, found }: Survey): HealthReport {
   const views = [...viewsIn(given), ...found];
   const splits = splitsIn(views);
   const nodes = given.map((result): NodeHealth => {

@@ -1,7 +1,7 @@
 // Starts `raftkv proxy` from its flags, and runs it until it is stopped.
 
 import { KvConnectClient } from "@raftkv/client/kv-connect";
-import { Reminder } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder/internal";
 import { isLoopback, listenPlain, parseListenAddress, urlOfAddress } from "@raftkv/server/listener";
 import { clientTransport } from "../../connect/client_transport.ts";
 import type { Invocation } from "../../command.ts";
@@ -84,7 +84,7 @@ function openerOf(invocation: Invocation, note: (text: string) => void): OpenCli
 }
 
 function throttledNotes({ output }: Invocation): (text: string) => void {
-  const reminder = new Reminder();
+  const reminder = new LogThrottle();
   return (text) => {
     if (reminder.isDue(performance.now())) void output.note(text);
   };

@@ -4,8 +4,8 @@ import {
   type ChangeOptions,
   discardFailed,
   failedEntry,
+  type FailedMessageCounts,
   type FailedSelection,
-  type Handled,
   type QueueStore,
   retryFailed,
 } from "@raftkv/denokv/queues/internal";
@@ -88,8 +88,11 @@ async function select(
  */
 async function apply(
   { context, output }: Invocation,
-  { total, work }: { readonly total: number; work(options: ChangeOptions): Promise<Handled> },
-): Promise<Handled> {
+  { total, work }: {
+    readonly total: number;
+    work(options: ChangeOptions): Promise<FailedMessageCounts>;
+  },
+): Promise<FailedMessageCounts> {
   using stop = stopSignal(context);
   let done = 0;
   const handled = await withProgress(context.stderr, { unit: "messages", total }, (show) => {

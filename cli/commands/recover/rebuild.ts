@@ -2,7 +2,7 @@
 
 import { LIMITS, type Storage } from "@raftkv/core";
 import { encodeConfiguration } from "@raftkv/core/codec";
-import { isOfProgram } from "@raftkv/core/internal";
+import { isProgramMachineEntry } from "@raftkv/core/internal";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { verifiedSlices } from "@raftkv/core/replica";
 import {
@@ -46,7 +46,7 @@ export async function rebuildFrom(
 ): Promise<Rebuilt> {
   const { snapshot, base, entries, hardState } = store.recovered;
   checkNoCorruption(store.recovered);
-  if (store.recovered.entries.some(isOfProgram)) throw customMachineFailure();
+  if (store.recovered.entries.some(isProgramMachineEntry)) throw customMachineFailure();
   const machine = new KvStateMachine();
   if (snapshot !== null) await restore(machine, { store, snapshot });
   const from = snapshot?.last ?? base;

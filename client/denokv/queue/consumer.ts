@@ -7,7 +7,7 @@ import { KvError } from "@raftkv/client";
 import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
 import { toHex } from "@raftkv/core/bytes";
 import { STATUS } from "@raftkv/core/kv-connect";
-import { Reminder } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder/internal";
 import type { Connection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { decodeKey } from "../key_codec.ts";
@@ -96,7 +96,7 @@ export class Consumer {
     if (!Number.isFinite(leaseMs) || leaseMs < LEASE_MS_MIN) {
       throw refusal("leaseMs", `received ${leaseMs}`);
     }
-    const reminder = new Reminder();
+    const reminder = new LogThrottle();
     const log = (error: unknown) => {
       // Limit the logging. An unclaimed message uses up no attempt, and so fails again and again
       // while the store is full.

@@ -13,7 +13,7 @@ import { RevisionTimes } from "../mvcc/revision_times.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
-import { REVISIONS_SLACK } from "../memory/history_room.ts";
+import { REVISIONS_SLACK } from "../memory/retention_prediction.ts";
 import { historyBytesMaxOf } from "../memory/quota.ts";
 import { memoryUsageOf } from "../memory/usage.ts";
 

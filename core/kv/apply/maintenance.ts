@@ -4,7 +4,7 @@ import type { LeaderTime, QuorumTime } from "../../replica/state_machine.ts";
 import type { LeaderCommand } from "../commands/command.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
-import { drawStoreId } from "../store_id.ts";
+import { generateStoreId } from "../store_id.ts";
 import { compactionDue, type RetentionPolicy } from "./compaction.ts";
 import { changedQuotas } from "../memory/member_quotas.ts";
 
@@ -30,7 +30,7 @@ export function maintenanceDue(
   }
   const lacksId = state.version >= STATE_VERSIONS.storeId && state.storeId === null;
   if (lacksId && time.random !== undefined) {
-    return { kind: "set_store_id", id: drawStoreId(time.random) };
+    return { kind: "set_store_id", id: generateStoreId(time.random) };
   }
   if (state.version >= STATE_VERSIONS.deadlines && time.quotas !== undefined) {
     const quotas = changedQuotas(state.quotas, time.quotas);

@@ -12,7 +12,7 @@ const HISTORY_FRACTION_MAX = 1 / 4;
  * Once live data reaches this fraction of the quota, the memory level is `high` and operators are
  * warned.
  */
-export const HIGH_PART = 0.8;
+export const HIGH_USAGE_FRACTION = 0.8;
 
 /** Cached replies count as live data only up to this fraction of the quota. */
 const REPLIES_FRACTION_MAX = 1 / 4;
@@ -49,9 +49,11 @@ export function historyBytesMaxOf(usage: MemoryUsage, quotaBytes: number): numbe
  * data would fill 80 % of it or more. Then it is 1.5 times the live data, so that cached replies
  * alone cannot fill the store.
  */
-export function quotaKeeping(usage: MemoryUsage, quotaBytes: number): number {
+export function quotaForExistingStore(usage: MemoryUsage, quotaBytes: number): number {
   const liveBytes = liveBytesOf(usage, quotaBytes);
-  return liveBytes < quotaBytes * HIGH_PART ? quotaBytes : Math.ceil(1.5 * liveBytes / MIB) * MIB;
+  return liveBytes < quotaBytes * HIGH_USAGE_FRACTION
+    ? quotaBytes
+    : Math.ceil(1.5 * liveBytes / MIB) * MIB;
 }
 
 const MIB = 2 ** 20;
@@ -62,7 +64,7 @@ const MIB = 2 ** 20;
  */
 export function memoryJsonOf(usage: MemoryUsage, quotaBytes: number): MemoryJson {
   const liveBytes = liveBytesOf(usage, quotaBytes);
-  const isHigh = liveBytes >= quotaBytes * HIGH_PART;
+  const isHigh = liveBytes >= quotaBytes * HIGH_USAGE_FRACTION;
   const level = freeBytesOf(usage, quotaBytes) <= 0 ? "full" : isHigh ? "high" : "ok";
   const { history: historyBytes, leases: leaseBytes } = usage;
   return { usedBytes: usedBytesOf(usage), historyBytes, leaseBytes, quotaBytes, level };

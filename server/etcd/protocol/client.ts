@@ -14,7 +14,7 @@ import { PREFIX_BYTES } from "../../listener/grpc.ts";
 import { typeOf } from "./message_type.ts";
 import type { Decoded, Encodable } from "./messages.ts";
 import { type MethodName, METHODS } from "./methods.ts";
-import { decode, encodeInPieces } from "./protobuf.ts";
+import { decode, encodeInChunks } from "./protobuf.ts";
 import { GrpcError, STATUS, type StatusCode } from "./status.ts";
 
 /** A key of etcd with its value and lease. */
@@ -139,7 +139,7 @@ export class EtcdClient implements Disposable {
     request: Encodable<typeof METHODS[Name]["request"]>,
   ): Promise<Decoded<typeof METHODS[Name]["response"]>> {
     const method = METHODS[name];
-    const chunks = [...encodeInPieces(typeOf(method.request), request)];
+    const chunks = [...encodeInChunks(typeOf(method.request), request)];
     const body = concatBytes(chunks.filter((chunk) => chunk !== null));
     const response = await this.#exchange(method.grpcPath, body);
     return decode(typeOf(method.response), response.subarray(PREFIX_BYTES)) as never;

@@ -3,7 +3,7 @@
 import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../../auth/tokens.ts";
-import { isTooLate } from "../../flow/mod.ts";
+import { hasWaitedTooLong } from "../../flow/mod.ts";
 import type { Client } from "../../listener/message.ts";
 import { apiErrorOf } from "../../service/calls/error_response.ts";
 import type { StoreService } from "../../service/services.ts";
@@ -86,7 +86,9 @@ export class Dispatcher {
   ): OpenCall {
     const { source: connection, waitedMs = 0, standingMs = 0 } = client;
     const givenMs = timeoutMsOf(metadata.get("grpc-timeout"));
-    if (givenMs && isTooLate(givenMs, { waitedMs, standingMs })) throw ETCD_ERRORS.tooManyRequests;
+    if (givenMs && hasWaitedTooLong(givenMs, { waitedMs, standingMs })) {
+      throw ETCD_ERRORS.tooManyRequests;
+    }
     const timeoutMs = givenMs && givenMs - waitedMs;
     const requiresLeader = metadata.get("hasleader") === "true";
     const use = name === "leaseKeepAlive" ? "forward" : "serve";

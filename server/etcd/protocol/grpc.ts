@@ -5,7 +5,7 @@ import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
 import { LARGE_CALLS_BYTES_MAX } from "../../flow/limits.ts";
 import { type ResponseWindow, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
-import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
+import type { RequestInProgress, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { endRpcSpan } from "../../monitor/rpc_span.ts";
 import { requireToken } from "../../service/calls/service_call.ts";
 import {
@@ -17,7 +17,7 @@ import {
 import { CHUNK_BYTES, type Message, type MessageType, typeOf } from "./message_type.ts";
 import type { EmptyResponse } from "./messages.ts";
 import { type Method, type MethodName, METHODS } from "./methods.ts";
-import { decode, encode, encodeInPieces } from "./protobuf.ts";
+import { decode, encode, encodeInChunks } from "./protobuf.ts";
 import { isQuickToEncode, windowRequestOf } from "./response_window.ts";
 import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
 import type { Scheduler } from "../../scheduler.ts";
@@ -64,7 +64,7 @@ class GrpcCallServer {
   readonly #stream: GrpcStream;
   readonly #caller: Caller;
   /** The call's pending measurement for the metrics; null once it has been recorded. */
-  #observation: Observation | null;
+  #observation: RequestInProgress | null;
   /** The call's tracing span; undefined if it is not traced, or has ended. */
   #span: Span | undefined;
   /** The work since the last pause, in bytes. */
@@ -231,7 +231,7 @@ class GrpcCallServer {
     response: Message,
     { window, isQuick }: { readonly window?: ResponseWindow; readonly isQuick?: boolean } = {},
   ): Promise<void> {
-    for (const chunk of encodeInPieces(this.#route.response, response)) {
+    for (const chunk of encodeInChunks(this.#route.response, response)) {
       window?.onBlocked();
       // Await only if blocked, so that chunks that need not wait share a socket write.
       const blocked = chunk === null ? null : this.#stream.send(chunk);

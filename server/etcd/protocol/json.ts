@@ -119,7 +119,7 @@ function fail(reason: string): never {
  * Yields the JSON of a message: a small one as one string, and a large one in chunks that each take
  * little time to write. A chunk may be empty.
  */
-export function* jsonPieces(type: MessageType, message: Message): Generator<string> {
+export function* jsonChunks(type: MessageType, message: Message): Generator<string> {
   let chunk = "";
   for (const part of partsOf(type, message)) {
     if (part !== null && (chunk += part).length < CHUNK_BYTES) continue;

@@ -131,7 +131,7 @@ function integerOf({ low, high, unsigned }: protobufjs.Long): number | bigint {
   return int64Of(BigInt(unsigned ? high >>> 0 : high) << 32n | BigInt(low >>> 0));
 }
 
-/** Encodes a message with its prefix; null if it is so large that it needs {@linkcode encodeInPieces}. */
+/** Encodes a message with its prefix; null if it is so large that it needs {@linkcode encodeInChunks}. */
 export function encode(type: MessageType, message: Message): Uint8Array | null {
   const sizeBytes = sizeOf(type, message);
   if (sizeBytes > CHUNK_BYTES) return null;
@@ -145,7 +145,7 @@ export function encode(type: MessageType, message: Message): Uint8Array | null {
  * A step that only measures or reads yields null. The prefix contains the size, so a paged list is
  * read twice.
  */
-export function* encodeInPieces(type: MessageType, message: Message): Generator<Uint8Array | null> {
+export function* encodeInChunks(type: MessageType, message: Message): Generator<Uint8Array | null> {
   const layout = yield* measure(type, message);
   writePrefix(layout.sizeBytes);
   yield* writeInChunks(type, message, layout);

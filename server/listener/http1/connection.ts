@@ -8,7 +8,7 @@ import { freeBytes } from "@raftkv/core/internal";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
 import { REQUEST_COST, SLICE_COST } from "../../flow/limits.ts";
 import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
-import { type Connection, type ConnectionOptions, end, writeAll } from "../connection.ts";
+import { closeQuietly, type Connection, type ConnectionOptions, writeAll } from "../connection.ts";
 import { Http1Parser, type Http1Request } from "./parser.ts";
 import { ChunkFramer, LAST_CHUNK, ResponseWriter } from "./response.ts";
 import type { ByteStream } from "../../host/host.ts";
@@ -134,7 +134,7 @@ export class Http1Connection implements Connection {
   terminate(): void {
     this.#reservation?.end();
     this.#onSent();
-    end(this.#stream);
+    closeQuietly(this.#stream);
   }
 
   expire(): void {

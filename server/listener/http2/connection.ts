@@ -1,7 +1,12 @@
 // Serves HTTP/2 on one connection (RFC 9113), without push and priorities.
 
 import { DecodeError } from "@raftkv/core/codec";
-import { type Connection, type ConnectionOptions, end, heldBytesMaxOf } from "../connection.ts";
+import {
+  closeQuietly,
+  type Connection,
+  type ConnectionOptions,
+  heldBytesMaxOf,
+} from "../connection.ts";
 import { type Field, HpackDecoder } from "./hpack.ts";
 import {
   ERROR,
@@ -180,7 +185,7 @@ export class Http2Connection implements Connection {
     this.#state = "ended";
     this.#linger?.cancel();
     this.#linger = null;
-    end(this.#socket);
+    closeQuietly(this.#socket);
     this.#closeStreams();
   }
 

@@ -34,7 +34,7 @@ export const ERROR = {
 } as const;
 
 /** The size of a frame without its payload. */
-export const HEAD_BYTES = 9;
+export const HTTP2_FRAME_HEADER_BYTES = 9;
 
 /** Most bytes of a frame's payload, in both directions. */
 export const PAYLOAD_BYTES_MAX = 16_384;
@@ -140,17 +140,17 @@ export class FrameReader {
       this.#awaits = "settings";
     }
     const at = this.#start;
-    if (this.#end - at < HEAD_BYTES) return null;
+    if (this.#end - at < HTTP2_FRAME_HEADER_BYTES) return null;
     const sizeBytes = u32At(bytes, at) >>> 8;
     if (sizeBytes > PAYLOAD_BYTES_MAX) throw new Http2Error(ERROR.frameSize);
-    if (this.#end - at < HEAD_BYTES + sizeBytes) return null;
+    if (this.#end - at < HTTP2_FRAME_HEADER_BYTES + sizeBytes) return null;
     const type = bytes[at + 3]!;
     const flags = bytes[at + 4]!;
     if (this.#awaits === "settings" && type !== FRAME.settings) {
       throw new Http2Error(ERROR.protocol);
     }
     this.#awaits = "any";
-    let from = at + HEAD_BYTES;
+    let from = at + HTTP2_FRAME_HEADER_BYTES;
     let to = this.#start = from + sizeBytes;
     if (type <= FRAME.headers && (flags & FLAG.padded) !== 0) to -= bytes[from++] ?? 0;
     if (type === FRAME.headers && (flags & FLAG.priority) !== 0) from += 5;

@@ -4,9 +4,9 @@ import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";
 import { freeBytes } from "@raftkv/core/internal";
 import { SELF_GROWING_BYTES_MAX, withCapacity } from "../joined_parts.ts";
-import { type CoarseClock, end, writeAll } from "../connection.ts";
+import { closeQuietly, type CoarseClock, writeAll } from "../connection.ts";
 import { HpackEncoder } from "./hpack.ts";
-import { FLAG, FRAME, type Frame, HEAD_BYTES, PAYLOAD_BYTES_MAX } from "./frames.ts";
+import { FLAG, FRAME, type Frame, HTTP2_FRAME_HEADER_BYTES, PAYLOAD_BYTES_MAX } from "./frames.ts";
 import type { ByteStream } from "../../host/host.ts";
 
 type FrameHead = Pick<Frame, "type" | "flags" | "streamId">;
@@ -71,7 +71,10 @@ export class Http2Output {
 
   /** Queues a frame, and schedules a write. */
   frame({ type, flags, streamId }: FrameHead, payload: Uint8Array): void {
-    const writer = this.#filling = withCapacity(this.#filling, HEAD_BYTES + payload.length);
+    const writer = this.#filling = withCapacity(
+      this.#filling,
+      HTTP2_FRAME_HEADER_BYTES + payload.length,
+    );
     writeU32(writer, payload.length << 8 | type);
     writer.u8(flags);
     writeU32(writer, streamId);
@@ -140,7 +143,10 @@ export class Http2Output {
       this.#filling = this.#spare;
       this.writingSinceMs = this.#clock.nowMs;
       const bytes = leaving.peek(0);
-      await writeAll(this.#socket, bytes).then(() => freeBytes(bytes), () => end(this.#socket));
+      await writeAll(this.#socket, bytes).then(
+        () => freeBytes(bytes),
+        () => closeQuietly(this.#socket),
+      );
       this.writingSinceMs = Infinity;
       this.#spare = leaving.sizeBytes > SELF_GROWING_BYTES_MAX
         ? new ByteWriter(INITIAL_BUFFER_BYTES)

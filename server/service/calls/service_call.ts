@@ -206,7 +206,9 @@ function confirmPermissions(
 ): void {
   const { guard } = service;
   const { caller, client } = pending;
-  if (denial !== null && caller.credential === "" && !guard.isBehind) return pending.reject(denial);
+  if (denial !== null && caller.credential === "" && !guard.hasPendingAuthChanges) {
+    return pending.reject(denial);
+  }
   service.readThen({ consistency: "linearizable" }, { timeoutMs, client }, {
     resolve: () => {
       guard.pendingAuth = null;

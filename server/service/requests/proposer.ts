@@ -111,7 +111,7 @@ export class Proposer {
     const encoded = this.#encode(proposal);
     const cost = writeCostOf(machine, command, { sizeBytes: encoded.payload.length });
     renewals.flush();
-    const onEnd = queue.maybePass(cost, options.client ?? options.connection);
+    const onEnd = queue.maybeBypassQueue(cost, options.client ?? options.connection);
     if (onEnd === null) return queue.add(this.#queued(encoded, { options, cost }));
     const { resolve, reject } = withEndCallback(encoded, onEnd);
     requests.send(options, { inputOf: encoded.inputOf, resolve, reject });
@@ -121,7 +121,7 @@ export class Proposer {
   #encode(proposal: Proposal): EncodedProposal {
     const { host: { clock }, monitor, guard } = this.#options;
     const { command, options, callbacks: { resolve, reject }, namesCaller } = proposal;
-    const caller = namesCaller ? guard.vouchFor(options.caller ?? ANONYMOUS) : null;
+    const caller = namesCaller ? guard.withBuiltInCredential(options.caller ?? ANONYMOUS) : null;
     const payload = encodeRequest(command, caller);
     const explains = options.explain === true;
     const startMs = explains ? clock.nowMs() : 0;

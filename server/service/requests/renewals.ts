@@ -9,7 +9,7 @@ import type { QueuedWrite, WriteQueue } from "../../flow/mod.ts";
 import type { Clock, Timer } from "../../host/host.ts";
 
 /** The time to live of a lease and its remaining time, according to this node's state. */
-export interface LeaseTerm {
+export interface LeaseLifetime {
   readonly ttlMs: number;
   readonly leftMs: number;
 }
@@ -20,7 +20,7 @@ export interface RenewalsOptions {
   readonly heartbeatMs: number;
   readonly queue: Pick<WriteQueue, "add" | "expedite">;
   /** Returns the time to live and the remaining time of a lease; null if the node cannot tell. */
-  readonly termOf: (lease: number) => LeaseTerm | null;
+  readonly termOf: (lease: number) => LeaseLifetime | null;
 }
 
 /**

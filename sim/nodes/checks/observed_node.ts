@@ -14,7 +14,7 @@
 // that storage keeps what it has reported as durable (I31 to I35).
 
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
-import { isOtherDirectory, memberIn } from "@raftkv/core/identity/internal";
+import { isIncarnationMismatch, memberIn } from "@raftkv/core/identity/internal";
 import {
   type BatchId,
   type Configuration,
@@ -199,7 +199,7 @@ export class ObservedNode implements ObservableNode {
     const { voters, members } = this.#parts.replica.configuration;
     const isRecorded = memberIn({ members }, peer)?.incarnation !== undefined;
     if (isRecorded || !voters.includes(peer) || !voters.includes(this.id)) return;
-    if (!isOtherDirectory(this.#store.history.incarnationOf(peer), incarnation)) return;
+    if (!isIncarnationMismatch(this.#store.history.incarnationOf(peer), incarnation)) return;
     this.#world.note(`${this.id} takes the emptied ${peer} for a founder that starts late`);
     this.#store.onEmptiedMemberAccepted(incarnation);
   }

@@ -1,6 +1,6 @@
 // Runs `raftkv health` in the operator's shell.
 
-import { judge, type RequestEach, survey } from "@raftkv/cli/internal";
+import { buildHealthReport, type RequestEach, survey } from "@raftkv/cli/internal";
 import { connect } from "@raftkv/client";
 import type { Finding } from "@raftkv/core/api/findings";
 import { connectOptionsOf } from "../clients/native_client.ts";
@@ -19,7 +19,9 @@ export async function runHealth(
       const view = await orFailure(request(kv));
       return view instanceof Failure ? { endpoint, error: view.message } : { endpoint, ...view };
     }));
-  const { findings } = judge(await survey(Array.from(machines, ({ url }) => url), requestEach));
+  const { findings } = buildHealthReport(
+    await survey(Array.from(machines, ({ url }) => url), requestEach),
+  );
   for (const { level, problem, remedy } of findings) {
     if (level === "critical") operator.site.world.note(`health: ${problem} ${remedy}`);
   }

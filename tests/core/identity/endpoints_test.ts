@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
 import {
   beganEmpty,
-  decodeAcceptedStore,
-  encodeAcceptedStore,
+  decodeStoreMediaRange,
+  encodeStoreMediaRange,
+  findReplacementStore,
   groupByStore,
   type NodeStoreReport,
   type StoreIdentity,
-  successorOf,
 } from "@raftkv/core/identity/internal";
 
 const OWN = { clusterId: "c", storeId: "own" };
@@ -35,7 +35,7 @@ Deno.test("successorOf picks a new store only if it has clearly replaced the cli
     ["a larger candidate", [serving(ANEW), serving(RESTORED), serving(RESTORED)], RESTORED],
   ];
   for (const [name, witnesses, expected] of table) {
-    assertEquals(successorOf(OWN, witnesses), expected, name);
+    assertEquals(findReplacementStore(OWN, witnesses), expected, name);
   }
 });
 
@@ -43,15 +43,15 @@ Deno.test("groupByStore puts a node without a store id into an existing group, w
   assertEquals(groupByStore([NO_ID, OWN, ANEW], (store) => store), [[OWN, NO_ID], [ANEW]]);
 });
 
-Deno.test("decodeAcceptedStore reads the store id only from the RaftKV media type in an Accept header", () => {
-  assertEquals(decodeAcceptedStore(`a/b;store=x, ${encodeAcceptedStore(OWN)}`), OWN);
+Deno.test("decodeStoreMediaRange reads the store id only from the RaftKV media type in an Accept header", () => {
+  assertEquals(decodeStoreMediaRange(`a/b;store=x, ${encodeStoreMediaRange(OWN)}`), OWN);
   assertEquals(
-    decodeAcceptedStore(`${encodeAcceptedStore(NO_ID)}, a/b;store=x`).storeId,
+    decodeStoreMediaRange(`${encodeStoreMediaRange(NO_ID)}, a/b;store=x`).storeId,
     undefined,
   );
-  assertEquals(decodeAcceptedStore('application/vnd.raftkv; store="own"; cluster=c'), OWN);
-  assertEquals(decodeAcceptedStore("application/json;store=x"), {});
-  assertEquals(encodeAcceptedStore({ clusterId: "a, b", storeId: null }), null);
+  assertEquals(decodeStoreMediaRange('application/vnd.raftkv; store="own"; cluster=c'), OWN);
+  assertEquals(decodeStoreMediaRange("application/json;store=x"), {});
+  assertEquals(encodeStoreMediaRange({ clusterId: "a, b", storeId: null }), null);
 });
 
 Deno.test("beganEmpty detects a fresh replacement store by its low log index, or else by an equal cluster id", () => {

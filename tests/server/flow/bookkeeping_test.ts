@@ -140,7 +140,7 @@ Deno.test("a drained WriteQueue regains its full capacity for each priority clas
       if (kind === "end") callOne(ends, size);
       else if (kind === "wait") writes.nowMs += 2 * size;
       else if (kind === "elect") writes.replica.term++;
-      else if (kind === "pass") ends.push(queue.maybePass(1, connection) ?? (() => {}));
+      else if (kind === "pass") ends.push(queue.maybeBypassQueue(1, connection) ?? (() => {}));
       else {
         // The first byte is the hash, unless it is 0. Copies also share their last byte.
         const payload = new Uint8Array(200 * size).fill(size % 2 === 0 ? 0 : size % 4);
@@ -164,7 +164,7 @@ Deno.test("a drained WriteQueue regains its full capacity for each priority clas
       writes.endAll();
     }
     for (const connection of connections) {
-      const onEnd = queue.maybePass(1, connection);
+      const onEnd = queue.maybeBypassQueue(1, connection);
       assert(onEnd !== null, "no flow is left");
       onEnd();
     }

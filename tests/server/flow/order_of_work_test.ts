@@ -16,7 +16,7 @@ import { systemHost } from "../../../server/host/system_host.ts";
 import { Monitor } from "../../../server/monitor/monitor.ts";
 import type { ClusterVersion } from "../../../server/service/requests/cluster_version.ts";
 import { Proposer } from "../../../server/service/requests/proposer.ts";
-import { type LeaseTerm, Renewals } from "../../../server/service/requests/renewals.ts";
+import { type LeaseLifetime, Renewals } from "../../../server/service/requests/renewals.ts";
 import { ReplicaRequests } from "../../../server/service/requests/replica_requests.ts";
 import type { CallOptions } from "../../../server/service/services.ts";
 import { until } from "../../support/harness/until.ts";
@@ -35,7 +35,7 @@ class Subject {
   /** The names of the proposed commands, and the ends of all. */
   readonly proposed: string[] = [];
   readonly ended: string[] = [];
-  term: LeaseTerm | null = { ttlMs: 10_000, leftMs: 6_000 };
+  term: LeaseLifetime | null = { ttlMs: 10_000, leftMs: 6_000 };
   /** A connection that has renewed a while before the crowd. */
   readonly regular = {};
   readonly queue: WriteQueue;
@@ -310,7 +310,7 @@ Deno.test("lease renewals are not delayed for batching when only a few clients r
   }
 });
 
-const URGENT: Record<string, { term?: LeaseTerm | null; sending?: Sending }> = {
+const URGENT: Record<string, { term?: LeaseLifetime | null; sending?: Sending }> = {
   "the lease has less than half of its TTL left": { term: { ttlMs: 60_000, leftMs: 29_000 } },
   "the lease expires within a few heartbeats": { term: { ttlMs: 1_000, leftMs: 900 } },
   "the lease's remaining time is unknown": { term: null },

@@ -19,7 +19,7 @@ class Subject {
   });
 
   passes(connection: QueuedWrite["connection"]): boolean {
-    return this.queue.maybePass(1, connection) !== null;
+    return this.queue.maybeBypassQueue(1, connection) !== null;
   }
 
   add(ids: readonly number[], write: Partial<QueuedWrite> = {}): void {

@@ -50,7 +50,7 @@ function startCheck() {
     onEvent() {},
     onMembers() {},
     onFound() {},
-    onVerdict() {},
+    onIdentityDecision() {},
   }).start();
   return async function asksAgainAfter(body: unknown): Promise<boolean> {
     clock.advance(2 * PAUSE_MS);

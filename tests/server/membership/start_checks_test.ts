@@ -3,7 +3,7 @@ import { DEFAULT_TIMING, type LogIndex, type NodeId } from "@raftkv/core/raft";
 import { type Input, SecondStoreGuard } from "@raftkv/core/replica";
 import type { Network } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
-import { askWhileEmpty } from "../../../server/membership/start_checks.ts";
+import { pollMembersWhileEmpty } from "../../../server/membership/start_checks.ts";
 import { ManualClock } from "../../support/host.ts";
 
 for (const lookupMs of [200, 5_200, 40_200]) {
@@ -23,12 +23,12 @@ for (const lookupMs of [200, 5_200, 40_200]) {
       fetch: () => new Promise(() => {}),
       isLookingUp: () => clock.nowMs() < lookupMs,
     };
-    askWhileEmpty(guard, {
+    pollMembersWhileEmpty(guard, {
       host: { ...systemHost, clock, network },
       timing: DEFAULT_TIMING,
       signal: new AbortController().signal,
       onEvent() {},
-      onVerdict() {},
+      onIdentityDecision() {},
     });
     guard.onMessage({ kind: "tick" });
     clock.advance(lookupMs + DEFAULT_TIMING.electionTimeoutMsMin);

@@ -8,15 +8,19 @@ import { decodePem, parseCertificate } from "../../../transport/tls/certificate.
 import { fieldsOf } from "../../../transport/tls/der.ts";
 import { SEARCH_LIMITS } from "../../../transport/tls/path_search.ts";
 import { peerChainOf } from "../../../transport/tls/peer_chain.ts";
-import { DECISIONS_MAX, Trust } from "../../../transport/tls/trust.ts";
+import { CertificateVerifier, DECISIONS_MAX } from "../../../transport/tls/trust.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const ca = createAuthority();
 const { cert } = issue(ca.key, { name: "n1", hosts: ["kv.test"], days: 4_000 });
 const [leaf, root] = decodePem(cert + ca.cert) as [Uint8Array, Uint8Array];
 
-function reasonOf(trust: Trust, chain: readonly Uint8Array[], nowMs = Date.now()): string {
-  const verdict = trust.judge({ chain: () => chain, role: { kind: "client" } }, nowMs);
+function reasonOf(
+  trust: CertificateVerifier,
+  chain: readonly Uint8Array[],
+  nowMs = Date.now(),
+): string {
+  const verdict = trust.verify({ chain: () => chain, role: { kind: "client" } }, nowMs);
   return verdict.kind === "accepted" ? "accepted" : verdict.reason;
 }
 
@@ -34,7 +38,7 @@ function edited(der: Uint8Array, edit: (fields: Uint8Array[]) => Uint8Array[], k
 const [SERIAL, ISSUER, SUBJECT, EXTENSIONS] = [1, 3, 5, 7];
 
 Deno.test("a cached certificate verdict skips signature checks and applies only within the chain's validity dates", () => {
-  const trust = new Trust(ca.cert);
+  const trust = new CertificateVerifier(ca.cert);
   const { startsMs } = parseCertificate(leaf)!;
   const { expiresMs } = parseCertificate(root)!;
   for (const nowMs of [startsMs, expiresMs]) {
@@ -47,9 +51,9 @@ Deno.test("a cached certificate verdict skips signature checks and applies only 
 });
 
 Deno.test("a cached certificate verdict is not reused for another role or host name", () => {
-  const trust = new Trust(ca.cert);
+  const trust = new CertificateVerifier(ca.cert);
   const kindAt = (host: string) =>
-    trust.judge({ chain: () => [leaf], role: { kind: "server", host } }, Date.now()).kind;
+    trust.verify({ chain: () => [leaf], role: { kind: "server", host } }, Date.now()).kind;
   assertEquals(reasonOf(trust, [leaf]), "accepted");
   assertEquals(["kv.test", "other.test"].map(kindAt), ["accepted", "refused"]);
 });
@@ -58,7 +62,7 @@ Deno.test(
   "the certificate verdict cache is bounded, and an untrusted certificate adds no entry",
   heavy,
   () => {
-    const trust = new Trust(cert);
+    const trust = new CertificateVerifier(cert);
     reasonOf(trust, [root]);
     assertEquals(trust.counts.decisions, 0);
     for (let at = 0; at <= DECISIONS_MAX; at++) reasonOf(trust, [leaf, utf8(`${at}`)]);
@@ -70,21 +74,24 @@ Deno.test("Trust.judge rejects the peer if reading its certificate chain throws"
   const chain = () => {
     throw new Error("gone");
   };
-  assertEquals(new Trust(ca.cert).judge({ chain, role: { kind: "client" } }, Date.now()), {
-    kind: "refused",
-    reason: "The certificate check threw an error: Error: gone",
-  });
+  assertEquals(
+    new CertificateVerifier(ca.cert).verify({ chain, role: { kind: "client" } }, Date.now()),
+    {
+      kind: "refused",
+      reason: "The certificate check threw an error: Error: gone",
+    },
+  );
 });
 
 Deno.test("a certificate with any changed byte is refused", () => {
-  const trust = new Trust(ca.cert);
+  const trust = new CertificateVerifier(ca.cert);
   for (const [at, byte] of leaf.entries()) {
     assert(reasonOf(trust, [leaf.with(at, byte ^ 0x81)]) !== "accepted", `byte ${at}`);
   }
 });
 
 Deno.test("a validly signed certificate is rejected if its DER is non-canonical or it has unique identifiers", () => {
-  const trust = new Trust(ca.cert);
+  const trust = new CertificateVerifier(ca.cert);
   const [signed, algorithm, signature] = partsOf(leaf) as [Uint8Array, Uint8Array, Uint8Array];
   const variants = {
     "a length with a leading zero": Uint8Array.of(0x30, 0x83, 0, ...leaf.subarray(2)),
@@ -126,7 +133,7 @@ Deno.test("a certificate chain with very many candidate paths is rejected after 
     [[forge(1, 9, 1), ...many((at) => forge(at, 1, 1))], 0],
   ] as const;
   for (const [chain, signatures] of chains) {
-    const trust = new Trust(ca.cert);
+    const trust = new CertificateVerifier(ca.cert);
     assertMatch(reasonOf(trust, chain), /too many certificates/);
     assertEquals(trust.counts.signatures, signatures);
   }
@@ -137,9 +144,9 @@ Deno.test("with an expired and a valid certificate for the same CA, the valid on
   const both = [edited(root, (all) => all.with(4, past)), root].map((der) =>
     parseCertificate(der)!
   );
-  assertMatch(reasonOf(new Trust(both.slice(0, 1)), [leaf]), /expired at 2021/);
+  assertMatch(reasonOf(new CertificateVerifier(both.slice(0, 1)), [leaf]), /expired at 2021/);
   for (const list of [both, both.toReversed()]) {
-    assertEquals(reasonOf(new Trust(list), [leaf]), "accepted");
+    assertEquals(reasonOf(new CertificateVerifier(list), [leaf]), "accepted");
   }
 });
 

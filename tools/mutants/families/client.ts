@@ -95,8 +95,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "own 260",
     bug: "a node applies a request that names another store",
     file: "server/http/middleware.ts",
-    anchor: "decodeAcceptedStore(accept)",
-    replacement: "decodeAcceptedStore(accept.slice(0, 0))",
+    anchor: "decodeStoreMediaRange(accept)",
+    replacement: "decodeStoreMediaRange(accept.slice(0, 0))",
     killer: {
       harness: "test",
       file: "client/nodes/stores_test.ts",

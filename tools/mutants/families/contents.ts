@@ -26,7 +26,7 @@ export const CONTENTS: readonly Mutant[] = [
   {
     row: "own 282",
     bug: "an outvoted node is not fenced",
-    file: "core/identity/verdict.ts",
+    file: "core/identity/stop_decision.ts",
     anchor: "error instanceof ContentsOutvotedError",
     replacement: "false",
     killer: nodeSeeds(["I74"], FOCUS),

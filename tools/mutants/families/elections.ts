@@ -164,8 +164,8 @@ export const ELECTIONS: readonly Mutant[] = [
     row: "E10",
     bug: "a node that lost its disk comes back under its old name, and votes",
     file: "transport/handshake.ts",
-    anchor: "return isOtherDirectory(expected.incarnation, welcome.incarnation) ?",
-    replacement: "return false ?",
+    anchor: "return isIncarnationMismatch(expected.incarnation, welcome.incarnation)",
+    replacement: "return false",
     also: [{
       file: "transport/peer_link.ts",
       anchor: "        if (!this.accepts(result.incarnation)) {",

@@ -182,7 +182,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 20",
     bug: "empty nodes found a second store while a member with data answers",
-    file: "core/identity/verdict.ts",
+    file: "core/identity/stop_decision.ts",
     anchor: "  if (isFromMember && provesLoss(",
     replacement: "  if (false && provesLoss(",
     killer: {
@@ -194,7 +194,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 21",
     bug: "a second store serves on when a member with data returns",
-    file: "core/identity/verdict.ts",
+    file: "core/identity/stop_decision.ts",
     anchor: "if (!isOnPurpose && provesLoss",
     replacement: "if (isOnPurpose && provesLoss",
     killer: {
@@ -206,7 +206,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 120",
     bug: "healing nodes found a second store while the member with the data is silent",
-    file: "core/identity/verdict.ts",
+    file: "core/identity/stop_decision.ts",
     anchor: "if (answer === null) unknown ??= member;",
     replacement: "if (answer === null) continue;",
     killer: {

@@ -102,7 +102,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 208",
     bug: "empty members go on as a second store when the member with the data returns",
-    file: "core/identity/verdict.ts",
+    file: "core/identity/stop_decision.ts",
     anchor: "if (!isOnPurpose && provesLoss(peer, own))",
     replacement: "if (false)",
     killer: nodeSeeds(["I55"], {
@@ -180,7 +180,7 @@ export const NODES: readonly Mutant[] = [
     row: "own 214",
     bug: "an empty store prunes the backups of the lost store that had its cluster id",
     file: "server/backups/directory.ts",
-    anchor: "namesStore(backup, this.#options.machine.storeId)",
+    anchor: "carriesStoreId(backup, this.#options.machine.storeId)",
     replacement: "backup.storeId !== null",
     killer: nodeSeeds(["I64", "I59"], {
       only: ["total-loss"],
@@ -210,8 +210,8 @@ export const NODES: readonly Mutant[] = [
     row: "own 217",
     bug: "a default quota that has shrunk below the store stops the writes",
     file: "server/node/reported_quota.ts",
-    anchor: "quotaKeeping(this.#machine.memory, this.fittingBytes)",
-    replacement: "quotaKeeping(this.#machine.memory, this.fittingBytes) / 2",
+    anchor: "quotaForExistingStore(this.#machine.memory, this.fittingBytes)",
+    replacement: "quotaForExistingStore(this.#machine.memory, this.fittingBytes) / 2",
     killer: nodeSeeds(["I54"], {
       only: ["smaller-hosts"],
       plan: ["1 nodes", "latest version"],
@@ -280,11 +280,12 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 240",
     bug: "a member believes the member list of any node with its cluster id",
-    file: "core/identity/verdict.ts",
+    file: "core/identity/stop_decision.ts",
     anchor: "const relation = relationOf(list, own);",
-    replacement: 'const relation = (areTwoClusters(list, own) ? "other" : "same") as Relation;',
+    replacement:
+      'const relation = (haveDifferentClusterIds(list, own) ? "other" : "same") as Relation;',
     also: [{
-      file: "core/identity/verdict.ts",
+      file: "core/identity/stop_decision.ts",
       anchor: 'isOutdated(list, own) ? proceed("no_proof") :',
       replacement: "",
     }],
@@ -293,7 +294,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 241",
     bug: "an emptied founder serves on beside its old peers",
-    file: "core/identity/verdict.ts",
+    file: "core/identity/stop_decision.ts",
     anchor: "voters.size === 1 && voters.has(self.id)",
     replacement: "voters.size < 0",
     killer: nodeSeeds(["I68"], { only: ["lost-founder"], plan: ["3 nodes", "grown from one"] }),

@@ -20,7 +20,7 @@ export type FailedSelection =
   & ({ readonly ids: readonly string[] } | { readonly revision: number });
 
 /** Counts what happened to the failed messages that were selected for a retry or a discard. */
-export interface Handled {
+export interface FailedMessageCounts {
   /** The number of messages that were retried or discarded. */
   readonly changed: number;
   /**
@@ -67,7 +67,7 @@ export function retryFailed(
   store: QueueStore,
   selection: FailedSelection,
   { dateMs, ...options }: ChangeOptions & { readonly dateMs: number },
-): Promise<Handled> {
+): Promise<FailedMessageCounts> {
   const { database } = selection;
   const signal = { put: { key: signalKeyOf(database), value: "", encoding: "base64" } };
   return change(store, selection, {
@@ -82,7 +82,7 @@ export function discardFailed(
   store: QueueStore,
   selection: FailedSelection,
   options: ChangeOptions = {},
-): Promise<Handled> {
+): Promise<FailedMessageCounts> {
   return change(store, selection, { ...options, txnOf: removalOf, always: [] });
 }
 
@@ -114,7 +114,7 @@ async function change(
   store: QueueStore,
   selection: FailedSelection,
   { txnOf, always, signal, onProgress }: Change,
-): Promise<Handled> {
+): Promise<FailedMessageCounts> {
   const handled = { changed: 0, gone: 0, unreadable: 0 };
   for await (const page of pagesOf(store, selection)) {
     const entries = page.filter((entry) => entry !== null);

@@ -9,8 +9,8 @@
 export {
   type ChangeOptions,
   discardFailed,
+  type FailedMessageCounts,
   type FailedSelection,
-  type Handled,
   retryFailed,
 } from "./changes.ts";
 export { failedEntry, failedPage, oldestWaiting, type QueueMessage } from "./messages.ts";

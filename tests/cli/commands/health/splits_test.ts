@@ -1,7 +1,7 @@
 // What `raftkv health` asks and concludes if the nodes name several stores or leaders.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { type HealthReport, judge, survey } from "@raftkv/cli/internal";
+import { buildHealthReport, type HealthReport, survey } from "@raftkv/cli/internal";
 import { type Client, KvError } from "@raftkv/client";
 import { withoutUnusedEndpoints } from "../../../../cli/commands/health/survey.ts";
 
@@ -59,7 +59,7 @@ async function verdictOn(
         return client ? { endpoint, ...await request(client) } : { endpoint, error: "Refused" };
       })),
   );
-  return judge(responses);
+  return buildHealthReport(responses);
 }
 
 const EMPTIED = { storeId: "empty", leaderId: "n1", members: ["n1"] };

@@ -5,7 +5,12 @@ import type { SocketLike } from "@raftkv/client";
 import { isIP } from "node:net";
 import { EtcdClient } from "@raftkv/server/etcd-client";
 import { dialWs } from "@raftkv/transport";
-import { decodePem, loadSignatures, type Role, Trust } from "@raftkv/transport/internal";
+import {
+  CertificateVerifier,
+  decodePem,
+  loadSignatures,
+  type Role,
+} from "@raftkv/transport/internal";
 import { Credentials } from "../../../../server/auth/credentials.ts";
 import { systemHost } from "../../../../server/host/system_host.ts";
 import { listen } from "../../../../server/listener/listener.ts";
@@ -39,7 +44,10 @@ async function verdictOfOpenSsl(made: Made, host: string): Promise<Accepted> {
 
 function verdictOfCheck({ ca, cert }: Made, { host = "localhost", reason }: Case): Accepted {
   const accepts = (role: Role) => {
-    const verdict = new Trust(ca).judge({ chain: () => decodePem(cert), role }, Date.now());
+    const verdict = new CertificateVerifier(ca).verify(
+      { chain: () => decodePem(cert), role },
+      Date.now(),
+    );
     if (verdict.kind === "refused") assertMatch(verdict.reason, reason ?? /^no refusal$/);
     return verdict.kind === "accepted";
   };

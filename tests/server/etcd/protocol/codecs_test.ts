@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import fc from "fast-check";
-import { jsonPieces, parseJson, splitJson } from "../../../../server/etcd/protocol/json.ts";
+import { jsonChunks, parseJson, splitJson } from "../../../../server/etcd/protocol/json.ts";
 import {
   type Field,
   int64Of,
@@ -10,7 +10,7 @@ import {
   type MessageType,
   typeOf,
 } from "../../../../server/etcd/protocol/message_type.ts";
-import { decode, encodeInPieces } from "../../../../server/etcd/protocol/protobuf.ts";
+import { decode, encodeInChunks } from "../../../../server/etcd/protocol/protobuf.ts";
 import { type MessageName, MESSAGES } from "../../../../server/etcd/protocol/schema.ts";
 import { GrpcError } from "../../../../server/etcd/protocol/status.ts";
 import { systemHost } from "../../../../server/host/system_host.ts";
@@ -65,7 +65,7 @@ async function assertSurvives(name: MessageName, message: Message): Promise<void
   const bytes = new Uint8Array(framed(name, message));
   assertEquals(new DataView(bytes.buffer).getUint32(1), bytes.length - 5);
   assertEquals(decode(type, bytes.subarray(5)), message);
-  assertEquals(await parsed(type, [...jsonPieces(type, message)].join("")), message);
+  assertEquals(await parsed(type, [...jsonChunks(type, message)].join("")), message);
 }
 
 Deno.test("every etcd message round-trips through protobuf and JSON, with exact 64-bit integers", async () => {
@@ -108,7 +108,7 @@ Deno.test("a large response is encoded in small pieces, also inside a transactio
   };
   await assertSurvives("TxnResponse", message);
   const type = typeOf("TxnResponse");
-  for (const piece of [...encodeInPieces(type, message), ...jsonPieces(type, message)]) {
+  for (const piece of [...encodeInChunks(type, message), ...jsonChunks(type, message)]) {
     assert((piece?.length ?? 0) < 170_000);
   }
 });

@@ -11,7 +11,7 @@ import {
 import { type Message, typeOf } from "../../../../server/etcd/protocol/message_type.ts";
 import type { Decoded, Encodable } from "../../../../server/etcd/protocol/messages.ts";
 import { type MethodName, METHODS } from "../../../../server/etcd/protocol/methods.ts";
-import { decode, encodeInPieces } from "../../../../server/etcd/protocol/protobuf.ts";
+import { decode, encodeInChunks } from "../../../../server/etcd/protocol/protobuf.ts";
 import type { MessageName } from "../../../../server/etcd/protocol/schema.ts";
 
 type Metadata = Readonly<Record<string, string>>;
@@ -20,7 +20,7 @@ type ResponseOf<Name extends MethodName> = Decoded<typeof METHODS[Name]["respons
 
 /** Returns a message with its prefix. */
 export function framed<Name extends MessageName>(name: Name, message: Encodable<Name>): Uint8Array {
-  const pieces = encodeInPieces(typeOf(name), message as Message);
+  const pieces = encodeInChunks(typeOf(name), message as Message);
   return Buffer.concat([...pieces.filter((piece) => piece !== null)]);
 }
 

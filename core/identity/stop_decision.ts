@@ -1,4 +1,4 @@
-// Decides when a node must stop itself. The node passes what it observes to `judge`, which returns
+// Decides when a node must stop itself. The node passes what it observes to `checkNodeIdentity`, which returns
 // one of four decisions:
 //
 //   continue  The observation proves nothing against the node.
@@ -24,10 +24,10 @@ import { ContentsOutvotedError, LogSetBackError } from "../raft/errors.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { hasName } from "../raft/membership/member_name.ts";
 import {
-  areTwoClusters,
   compareIds,
   compareStores,
-  isOtherDirectory,
+  haveDifferentClusterIds,
+  isIncarnationMismatch,
   type MemberDirectory,
   type Relation,
 } from "./relation.ts";
@@ -38,10 +38,10 @@ import {
   memberIn,
   type Roster,
   type RosterAnswer,
-} from "./roster.ts";
+} from "./member_list.ts";
 
-/** Something that a node has observed, as the input of `judge`. `own` describes the node itself. */
-export type Facts =
+/** Something that a node has observed, as the input of `checkNodeIdentity`. `own` describes the node itself. */
+export type IdentityObservation =
   /**
    * An empty node with `--heal on` has queried all listed members. `leaders` are the leaders among
    * them.
@@ -87,13 +87,13 @@ export type Facts =
   | { kind: "failure"; error: unknown };
 
 /**
- * The decision of `judge`: whether the node continues, waits, exits or fences its directory, and
+ * The decision of `checkNodeIdentity`: whether the node continues, waits, exits or fences its directory, and
  * why.
  */
-export type Verdict =
+export type IdentityDecision =
   | ContinueDecision
   | { readonly action: "wait"; readonly reason: Exclude<HealingStep, { kind: "first_start" }> }
-  | Stop;
+  | StopDecision;
 
 interface ContinueDecision {
   readonly action: "continue";
@@ -108,7 +108,7 @@ interface ContinueDecision {
 }
 
 /** A decision that stops the node: it exits, or fences its directory and then exits. */
-export type Stop =
+export type StopDecision =
   | { readonly action: "exit"; readonly reason: ExitReason }
   | FencedByPeer
   | { readonly action: "fence"; readonly reason: { kind: "set_back" | "outvoted"; error: Error } };
@@ -123,7 +123,10 @@ interface FencedByPeer {
 }
 
 type ExitReason =
-  | Extract<Facts, { kind: "earlier_process" | "removed" | "fence_marker" | "failure" }>
+  | Extract<
+    IdentityObservation,
+    { kind: "earlier_process" | "removed" | "fence_marker" | "failure" }
+  >
   /** A quorum has recorded a different data directory for this node. */
   | { kind: "other_directory" }
   /** Another process with this node's id and incarnation responds at this node's URL. */
@@ -153,15 +156,15 @@ export interface Fence {
 }
 
 /** Decides whether the member list of another node forces this node to fence its directory. */
-export function judge(
-  facts: Facts & { kind: "listed_member_response" | "handshake" },
+export function checkNodeIdentity(
+  facts: IdentityObservation & { kind: "listed_member_response" | "handshake" },
 ): ContinueDecision | FencedByPeer;
 /**
  * Decides from an observation whether the node may continue, or must wait, exit or fence its
  * directory.
  */
-export function judge(facts: Facts): Verdict;
-export function judge(facts: Facts): Verdict {
+export function checkNodeIdentity(facts: IdentityObservation): IdentityDecision;
+export function checkNodeIdentity(facts: IdentityObservation): IdentityDecision {
   switch (facts.kind) {
     case "survey":
       return decideEmptyNodeStart(facts);
@@ -196,13 +199,13 @@ export function judge(facts: Facts): Verdict {
   }
 }
 
-type ObservationOf<Kind> = Extract<Facts, { kind: Kind }>;
+type ObservationOf<Kind> = Extract<IdentityObservation, { kind: Kind }>;
 
 function proceed(reason: ContinueDecision["reason"]): ContinueDecision {
   return { action: "continue", reason };
 }
 
-function exit(reason: ExitReason): Stop {
+function exit(reason: ExitReason): StopDecision {
   return { action: "exit", reason };
 }
 
@@ -248,11 +251,13 @@ interface Leader {
   readonly clusterId: string;
 }
 
-function decideEmptyNodeStart({ own, surveys, leaders }: ObservationOf<"survey">): Verdict {
+function decideEmptyNodeStart(
+  { own, surveys, leaders }: ObservationOf<"survey">,
+): IdentityDecision {
   const step = nextHealingStep(own, surveys);
   if (step.kind === "first_start") return proceed("no_proof");
   // A follower's log may be behind, but a leader that does not know the node never will.
-  const leader = leaders.find((each) => areTwoClusters(each, own));
+  const leader = leaders.find((each) => haveDifferentClusterIds(each, own));
   if (step.kind === "wait" && leader !== undefined) return exit({ kind: "other_leader", leader });
   return { action: "wait", reason: step };
 }
@@ -280,7 +285,7 @@ export function nextHealingStep(node: EmptyNode, surveys: readonly Survey[]): He
  * recorded a data directory for it yet.
  */
 function expectsFirstStartOf(answer: RosterAnswer, node: EmptyNode): boolean {
-  return !areTwoClusters(answer, node) &&
+  return !haveDifferentClusterIds(answer, node) &&
     answer.members.some(({ id, incarnation }) => id === node.id && incarnation === undefined);
 }
 
@@ -289,7 +294,7 @@ function expectsFirstStartOf(answer: RosterAnswer, node: EmptyNode): boolean {
  * match: the id differs after a restore or recovery, and if the cluster grew from a shorter list.
  */
 function isClusterOf(node: EmptyNode, answer: RosterAnswer): boolean {
-  return !areTwoClusters(answer, node) || isRestored(answer.index) ||
+  return !haveDifferentClusterIds(answer, node) || isRestored(answer.index) ||
     answer.members.some(({ url }) => url === node.url);
 }
 
@@ -301,7 +306,7 @@ function checkListedMemberResponse(
   if (isFromMember && provesLoss({ ...answer, nodeId: member }, own)) {
     return fence("other_directory", member);
   }
-  if (areTwoClusters(answer, own)) {
+  if (haveDifferentClusterIds(answer, own)) {
     if (isRestored(answer.index)) return fence("restored", member);
     // A member that has a different list but no data yet can still be corrected.
     return answer.index > 0 ? fence("other_cluster", member) : proceed("no_proof");
@@ -313,8 +318,9 @@ function checkListedMemberResponse(
 
 function checkMemberThatCannotStart(
   { own, member, clusterId }: ObservationOf<"member_cannot_start">,
-): Verdict {
-  const wouldHideData = !recordsIncarnationOf(own, member) && areTwoClusters({ clusterId }, own);
+): IdentityDecision {
+  const wouldHideData = !recordsIncarnationOf(own, member) &&
+    haveDifferentClusterIds({ clusterId }, own);
   return wouldHideData ? fence("other_cluster", member) : proceed("no_proof");
 }
 
@@ -349,7 +355,7 @@ export function provesLoss(witness: Roster, own: Roster): boolean {
   const now = memberIn(own, own.nodeId);
   // An empty node derives the cluster id from its settings, which may yield a different id than it
   // had before. The URL then identifies it.
-  const isSameNode = !areTwoClusters(witness, own) || before?.url === now?.url;
+  const isSameNode = !haveDifferentClusterIds(witness, own) || before?.url === now?.url;
   return isSameNode && compareIds(before?.incarnation, now?.incarnation) === "other";
 }
 
@@ -359,8 +365,8 @@ export function provesLoss(witness: Roster, own: Roster): boolean {
  */
 function checkConflictingMembership(
   { own, witness, list }: ObservationOf<"conflicting_membership">,
-): Verdict {
-  if (areTwoClusters(own, list)) return proceed("other_store");
+): IdentityDecision {
+  if (haveDifferentClusterIds(own, list)) return proceed("other_store");
   if (!mayHaveLostDataDirectory(own, list.members)) return proceed("no_proof");
   // Log indexes are comparable only within one store.
   if (relationOf(list, own) !== "other" && isOutdated(list, own)) return proceed("no_proof");
@@ -380,7 +386,8 @@ function mayHaveLostDataDirectory(own: OwnMembership, members: readonly Member[]
   if (!isSoleVoter || isRestored(own.index)) return false;
   if (compareStores({ members: [self] }, { members }) === "same") return false;
   return members.some(({ id, url, incarnation }) =>
-    (hasName(id, self.id) || url === self.url) && isOtherDirectory(incarnation, self.incarnation)
+    (hasName(id, self.id) || url === self.url) &&
+    isIncarnationMismatch(incarnation, self.incarnation)
   );
 }
 
@@ -420,7 +427,7 @@ export interface MemberList extends Pick<OwnMembership, "clusterId" | "storeId" 
 
 function checkStillMember(
   { kind, own, list }: ObservationOf<"member_list" | "member_list_at_start">,
-): Verdict {
+): IdentityDecision {
   const relation = relationOf(list, own);
   if (relation === "other") {
     return runsSecondStoreAfterDataLoss(own, list)
@@ -438,7 +445,7 @@ function checkStillMember(
   if (listed === undefined) {
     return isOutdated(list, own) ? proceed("no_proof") : exit({ kind: "removed" });
   }
-  if (!isOtherDirectory(listed.incarnation, own.self.incarnation)) return proceed("member");
+  if (!isIncarnationMismatch(listed.incarnation, own.self.incarnation)) return proceed("member");
   // A starting node repeats this check once it is running.
   return kind === "member_list_at_start" ? proceed("no_proof") : exit({ kind: "other_directory" });
 }
@@ -454,7 +461,7 @@ function relationOf(list: MemberList, own: OwnMembership): Relation {
  * then has a new id, so there is no handshake with it.
  */
 function runsSecondStoreAfterDataLoss(own: OwnMembership, list: MemberList): boolean {
-  if (areTwoClusters(own, list) || isRestored(own.index)) return false;
+  if (haveDifferentClusterIds(own, list) || isRestored(own.index)) return false;
   const isMetByList = (name: string) =>
     list.members.some(({ id, incarnation }) => hasName(id, name) && incarnation !== undefined);
   return compareStores({ members: [own.self] }, list) === "other" &&
@@ -482,15 +489,16 @@ export interface ListedNode extends Roster {
   readonly listed: Pick<Roster, "clusterId" | "members">;
 }
 
-function checkClusterSetting({ own, surveys }: ObservationOf<"listed_cluster">): Verdict {
+function checkClusterSetting({ own, surveys }: ObservationOf<"listed_cluster">): IdentityDecision {
   const { nodeId, members, listed } = own;
   const isAlone = members.length === 1 && members[0]?.id === nodeId;
-  const listsOtherCluster = listed.members.length > 1 && areTwoClusters(listed, own);
+  const listsOtherCluster = listed.members.length > 1 && haveDifferentClusterIds(listed, own);
   if (!isAlone || !listsOtherCluster || isRestored(own.snapshotIndex)) return proceed("no_proof");
   // Empty members do not stop this node, since only its responses keep them from bootstrapping a
   // store.
   const bootstrapped = surveys.find(({ answer }) =>
-    answer !== null && answer !== "empty" && answer.index > 0 && !areTwoClusters(listed, answer) &&
+    answer !== null && answer !== "empty" && answer.index > 0 &&
+    !haveDifferentClusterIds(listed, answer) &&
     answer.members.some(({ id }) => hasName(id, nodeId))
   );
   if (bootstrapped === undefined) return proceed("needs_confirmation");
@@ -499,7 +507,7 @@ function checkClusterSetting({ own, surveys }: ObservationOf<"listed_cluster">):
 
 // A node whose replica or disk has failed must not acknowledge anything more.
 
-function decideOnFailure({ error }: ObservationOf<"failure">): Stop {
+function decideOnFailure({ error }: ObservationOf<"failure">): StopDecision {
   // The leader knows that the node has acknowledged more than its log has.
   if (error instanceof LogSetBackError) {
     return { action: "fence", reason: { kind: "set_back", error } };

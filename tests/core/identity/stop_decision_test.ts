@@ -3,9 +3,9 @@
 import { assertEquals } from "@std/assert";
 import { compareStores } from "@raftkv/core/identity/internal";
 import {
+  checkNodeIdentity,
   ContentsOutvotedError,
-  type Facts,
-  judge,
+  type IdentityObservation,
   type ListedNode,
   type MemberList,
   type OwnMembership,
@@ -61,8 +61,8 @@ function list(text: string, fields: Partial<MemberList> = {}): MemberList {
 }
 
 /** Returns the reason to continue, or else the action with its reason. */
-function verdictOn(facts: Facts): string {
-  const { action, reason } = judge(facts);
+function verdictOn(facts: IdentityObservation): string {
+  const { action, reason } = checkNodeIdentity(facts);
   return action === "continue" ? reason : `${action} ${reason.kind}`;
 }
 
@@ -149,7 +149,7 @@ Deno.test("a wiped founder is fenced only if it is a sole voter and peers know i
     "old disks of its own store": [own("n1=A"), { ...grown, index: 5 }, false],
   } as const;
   for (const [name, [node, shown, yields]] of Object.entries(cases)) {
-    const { action } = judge({
+    const { action } = checkNodeIdentity({
       kind: "conflicting_membership",
       own: node,
       witness: N2,
@@ -192,7 +192,7 @@ Deno.test("an empty node waits if a listed member follows another cluster, and e
   const own = { ...members("n1")[0]!, clusterId: "c" };
   const surveys = [{ member, answer: { clusterId: "d", nodeId: N2, members: [member], index: 1 } }];
   const leaders = [{ url: member.url, clusterId: "d" }];
-  assertEquals(judge({ kind: "survey", own, surveys, leaders: [] }).action, "wait");
+  assertEquals(checkNodeIdentity({ kind: "survey", own, surveys, leaders: [] }).action, "wait");
   assertEquals(verdictOn({ kind: "survey", own, surveys, leaders }), "exit other_leader");
 });
 

@@ -4,7 +4,7 @@
 
 import type { Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
-import { compareIds, compareStores, isOtherDirectory } from "./relation.ts";
+import { compareIds, compareStores, isIncarnationMismatch } from "./relation.ts";
 
 /** One node's member list, with the incarnations that the node knows. */
 export interface Roster {
@@ -67,7 +67,7 @@ export function isFromSelf(response: RosterAnswer, own: Roster): boolean {
 export function mayAdoptMemberList(peer: NodeMembership, own: NodeMembership): boolean {
   const isNamed = ({ self }: NodeMembership) =>
     peer.members.some(({ id, incarnation }) =>
-      id === self.id && !isOtherDirectory(incarnation, self.incarnation)
+      id === self.id && !isIncarnationMismatch(incarnation, self.incarnation)
     );
   const isShared = (member: Member) => compareStores({ members: [member] }, peer) === "same";
   const knowsNone = own.members.every(({ incarnation }) => incarnation === undefined);

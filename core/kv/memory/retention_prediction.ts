@@ -14,7 +14,7 @@ export interface HistoryState extends Pick<TypeOf<"HistoryRoom">, "retention" | 
 }
 
 /** Adds up how a planned set of writes would change the store's memory use and number of revisions. */
-export class Footprint {
+export class MemoryFootprint {
   /** The number of revisions that the writes add. */
   revisions = 0;
   /** The growth of the history in bytes, without the fixed overhead of each revision. */
@@ -51,20 +51,23 @@ export const REVISIONS_SLACK = 1.1;
  * until they fit, so part of a change that spans several revisions may be lost too. `lost`: the
  * history of the change itself does not fit.
  */
-export type HistoryFate = "kept" | "shortened" | "lost";
+export type RetentionEffect = "kept" | "shortened" | "lost";
 
 /**
  * Predicts whether a change will make automatic compaction shorten the history, or drop the
  * change's own revisions.
  */
-export function fateOf(state: HistoryState, change: Footprint): HistoryFate {
+export function predictRetentionEffect(
+  state: HistoryState,
+  change: MemoryFootprint,
+): RetentionEffect {
   const { revisions, retention: { revisionsMax }, memory } = state;
   const ownBytes = change.historyBytes + change.revisions * REVISION_BYTES;
   const bytesMax = historyLimitBytesOf(state, change.liveBytes);
   const isTooLong = revisions + change.revisions > revisionsMax * REVISIONS_SLACK;
   if (ownBytes > bytesMax || (isTooLong && change.revisions > revisionsMax)) return "lost";
   const isShortened = memory.historyBytes + ownBytes > bytesMax ||
-    (isTooLong && isMuchShorter(revisionsMax - change.revisions, revisions));
+    (isTooLong && isHistoryMuchShorter(revisionsMax - change.revisions, revisions));
   return isShortened && revisions > 0 ? "shortened" : "kept";
 }
 
@@ -72,7 +75,7 @@ export function fateOf(state: HistoryState, change: Footprint): HistoryFate {
  * Whether only `left` of `revisions` is a real loss of history: fewer than three quarters remain.
  * Any ordinary write to a busy store may cause a smaller loss.
  */
-export function isMuchShorter(left: number, revisions: number): boolean {
+export function isHistoryMuchShorter(left: number, revisions: number): boolean {
   return left < 0.75 * revisions;
 }
 
@@ -86,7 +89,7 @@ export function isOverLimit(state: HistoryState): boolean {
 }
 
 /** Whether the store's live data would have used up its memory quota after a change. */
-export function fillsStore(memory: HistoryState["memory"], change: Footprint): boolean {
+export function fillsStore(memory: HistoryState["memory"], change: MemoryFootprint): boolean {
   return freeBytesOf(usageAfter(memory, change.liveBytes), memory.quotaBytes) <= 0;
 }
 
