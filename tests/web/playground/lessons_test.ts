@@ -1,9 +1,10 @@
 // The pace of the lessons: the text and the picture agree, and nothing appears before its step.
 
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { ALL_PARTS } from "../../../web/playground/parts.ts";
 import { linkTo, openLink, type Session } from "../../../web/playground/play/link.ts";
 import { partsOf, progressOf } from "../../../web/playground/play/progress.ts";
+import type { NodeView } from "../../../web/playground/record/frame.ts";
 import { BASICS } from "../../../web/playground/scenarios/basics.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
 import {
@@ -102,4 +103,20 @@ Deno.test("old #lesson=copies links open the first lesson, or replay to the even
   const session = await openLink("#lesson=copies&do=17+0+kill+n3");
   assertEquals(session.player.frame.cause, "n3 is killed. Only its disk remains.");
   assertEquals((await openLink(linkTo(session))).player.frame, session.player.frame);
+});
+
+Deno.test("the split-brain lesson acknowledges x=2 only in its last step, as a new entry after x=3", async () => {
+  const { story, player: { recording: { frames, stepEnds } } } = await openLink(
+    "#lesson=split-brain",
+  );
+  const [split, healed, end] = stepEnds.slice(-3).map((index) => frames[index]!);
+  const outcomes = [split!, healed!, end!].map(({ requests }) =>
+    requests.slice(1).map(({ value, outcome }) => `x=${value} ${outcome}`).join(", ")
+  );
+  assertEquals(outcomes, ["x=2 waiting, x=3 ok", "x=2 waiting, x=3 ok", "x=2 ok, x=3 ok"]);
+  assertMatch(story.steps.at(-3)!.question!.text, /while the network is split/);
+  const writesOf = ({ entries }: NodeView) =>
+    entries.filter(({ kind }) => kind === "command").map(({ label }) => label).join(" ");
+  assertEquals(writesOf(healed!.nodes[0]!), "x=1 x=3");
+  assertEquals(new Set(end!.nodes.map(writesOf)), new Set(["x=1 x=3 x=2"]));
 });

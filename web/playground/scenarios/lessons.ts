@@ -58,7 +58,7 @@ const LOG: Lesson = {
       answer: "No",
     },
     text:
-      "An entry in one log of three does not count. A leader that reaches no majority gives up, and keeps its log.",
+      "An entry in one log of three does not count yet, so it keeps its question mark. A leader that reaches no majority gives up, and keeps its log.",
     result: "n1 and n3 are down, and there is no leader. So only n2 has x=3, and the client waits.",
     rule: "C-1",
     script: ["kill n3", "write n2", is("n2", "follower"), told("write", 3, { outcome: "waiting" })],
@@ -80,7 +80,7 @@ const ELECTION: Lesson = {
   shows: [...BASIC_PICTURE, "terms"],
   steps: [{
     text:
-      "The timer of n1 runs out first. It asks who would vote for it. This trial, the pre-vote, starts no new term, so a node that cannot win disturbs nobody. The others agree, and n1 starts term 1 as a candidate.",
+      "The timer of n1 runs out first, so n1 becomes a candidate: it starts term 1 and votes for itself. Just before that, it checks that the others would vote for it. This trial, the pre-vote, keeps a node that cannot win from starting a term.",
     rule: "E-3",
     script: ["timeout n1", is("n1", "candidate")],
   }, {
@@ -169,18 +169,32 @@ const SPLIT_BRAIN: Lesson = {
     script: [node("n4", ({ commitIndex }) => commitIndex === 4), is("n1", "leader")],
   }, {
     question: {
-      text: "x=2 waits on one side. A client sends x=3 to the other. Which write is acknowledged?",
+      text:
+        "x=2 waits at n1. Another client sends x=3 to n4. Which write is acknowledged while the network is split?",
       choices: ["x=2", "x=3", "Both"],
       answer: "x=3",
     },
-    text: "Only one side can have a majority. x=3 is committed, and the client of x=2 still waits.",
+    text:
+      "Only one side can have a majority, so n4 commits x=3. n1 cannot commit x=2. That write has neither succeeded nor failed: its client still waits.",
     rule: "C-1",
     script: ["write n4", told("write", 3), told("write", 2, { outcome: "waiting" })],
   }, {
     text:
-      "The network heals. n1 sees the later term and steps down. Its entry x=2 is replaced, which breaks no promise. n1 then hands the write to the new leader, and only now is it acknowledged.",
+      "The network heals. n1 sees the later term and steps down. The new leader's entries replace x=2 in its log. That breaks no promise, because x=2 was never acknowledged.",
     rule: "R-3",
-    script: ["heal", "clock n1 1", told("write", 2), converged],
+    script: [
+      "heal",
+      "clock n1 1",
+      (frame) => !holdersOf(frame, "x=2").includes("n1"),
+      told("write", 2, { outcome: "waiting" }),
+    ],
+  }, {
+    text:
+      "The client of x=2 still waits, so n1 forwards its write to n4. n4 appends it as a new entry, after x=3, and commits it with a majority. Only now is x=2 acknowledged.",
+    result:
+      "x ends as 2, but x=3 was not lost: it is in every log, and a later write overwrote it. The two requests overlapped in time, so either order is correct.",
+    rule: "C-1",
+    script: [told("write", 2), converged],
   }],
 };
 
