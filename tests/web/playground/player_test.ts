@@ -2,6 +2,8 @@
 
 import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { linkTo, openLink } from "../../../web/playground/play/link.ts";
+import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
+import { heavy } from "../../support/heavy.ts";
 
 Deno.test("an action after rewinding starts a new timeline branch and keeps the original", async () => {
   const { player } = await openLink("");
@@ -46,6 +48,17 @@ Deno.test("playback follows the speed, and stops at the end of a step", async ()
   assertEquals(fast.nowMs, slow.nowMs);
   fast.advance(1e6);
   assertEquals([fast.index, fast.isPlaying], [fast.recording.stepEnds[0], false]);
+});
+
+Deno.test("no step of a lesson animates for more than ten seconds", heavy, async () => {
+  for (const name of LESSONS.keys()) {
+    const { player } = await openLink(`#lesson=${name}`);
+    for (const end of player.recording.stepEnds) {
+      player.play();
+      player.advance(10_001);
+      assertEquals([name, player.index, player.isPlaying], [name, end, false]);
+    }
+  }
 });
 
 Deno.test("a malformed link is refused with its reason", async () => {

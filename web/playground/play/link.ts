@@ -19,6 +19,9 @@ const FIELDS = {
   nodes: ["do"],
 } as const;
 
+/** The longest that a step of a lesson animates. A step with more events plays faster. */
+const LESSON_STEP_MS_MAX = 10_000;
+
 /** An opened link. */
 export interface Session {
   readonly kind: keyof typeof FIELDS;
@@ -50,7 +53,9 @@ export async function openLink(fragment: string): Promise<Session> {
     ? await openSeed(fields)
     : openScenario(kind, fields);
   const last = kind === "seed" || recording.moves.length > 0 ? recording.frames.length - 1 : 0;
-  const player = new Player(recording, at ?? last);
+  const player = new Player(recording, at ?? last, {
+    stepMsMax: kind === "lesson" ? LESSON_STEP_MS_MAX : Infinity,
+  });
   player.branch.reveal(last);
   const hasDiverged = fields.has("digest") && fields.get("digest") !== player.frame.digest;
   return { kind, fields, story, player, hasDiverged };

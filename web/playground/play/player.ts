@@ -23,9 +23,16 @@ export class Player extends EventTarget {
   #restMs = 0;
   /** An action restarts playback that is `waiting`, but none that the reader has `paused`. */
   #state: "playing" | "waiting" | "paused" = "waiting";
+  /** For each step of the script, the factor by which it plays faster to fit into `stepMsMax`. */
+  readonly #stepSpeeds: readonly number[];
 
-  constructor(recording: Recording, index: number) {
+  /** @param options `stepMsMax` limits the real time that a step of the script takes at speed 1. */
+  constructor(recording: Recording, index: number, { stepMsMax = Infinity } = {}) {
     super();
+    const { frames, stepEnds } = recording;
+    this.#stepSpeeds = stepEnds.map((end, at) =>
+      Math.max(1, playingMsOf(frames.slice(stepEnds[at - 1] ?? 0, end + 1)) / stepMsMax)
+    );
     this.#branch = new Branch(recording);
     this.branches = [this.#branch];
     this.#moveTo(index);
@@ -123,7 +130,8 @@ export class Player extends EventTarget {
   /** Lets real time pass. */
   advance(realMs: number): void {
     const start = this.#index;
-    for (let leftMs = realMs * this.#speed; this.isPlaying;) {
+    const step = this.recording.stepEnds.findIndex((end) => end > start);
+    for (let leftMs = realMs * this.#speed * (this.#stepSpeeds[step] ?? 1); this.isPlaying;) {
       const restedMs = Math.min(leftMs, this.#restMs);
       this.#restMs -= restedMs;
       leftMs -= restedMs;
@@ -178,6 +186,14 @@ function paceOf(frame: Frame): number {
     if (dueMs > sentMs) pace = Math.min(pace, (dueMs - sentMs) / crossingMs);
   }
   return pace;
+}
+
+/** Returns the real milliseconds that playback takes from the first of these frames to the last. */
+function playingMsOf(frames: readonly Frame[]): number {
+  return frames.slice(0, -1).reduce(
+    (sum, frame, at) => sum + restMsOf(frame) + (frames[at + 1]!.atMs - frame.atMs) / paceOf(frame),
+    0,
+  );
 }
 
 /** Returns the real milliseconds for which time stands still at a frame: actions take no virtual time. */
