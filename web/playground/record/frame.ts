@@ -46,6 +46,8 @@ export interface NodeView {
   readonly lastIndex: number;
   readonly durableIndex: number;
   readonly commitIndex: number;
+  /** The highest `commitIndex` that the node has had in this run. A crash does not reset it. */
+  readonly commitIndexMax: number;
   readonly appliedIndex: number;
   readonly snapshotIndex: number;
   readonly progress: Inspection["progress"];

@@ -36,6 +36,7 @@ export function viewOf(node: SimulatedNode<unknown>, options: ViewOptions): Node
   const { votedFor } = live ?? disk.hardState;
   const { lastIndex, snapshotIndex } = status ?? disk;
   const durableIndex = live?.durableIndex ?? lastIndex;
+  const commitIndex = status?.commitIndex ?? snapshotIndex;
   const isSynced = durableIndex >= lastIndex && term === disk.hardState.term &&
     votedFor === disk.hardState.votedFor;
   const mayCampaign = live !== undefined && role !== "leader" && isVoter(configuration, id);
@@ -53,7 +54,8 @@ export function viewOf(node: SimulatedNode<unknown>, options: ViewOptions): Node
     baseIndex: (live ?? disk).baseIndex,
     lastIndex,
     durableIndex,
-    commitIndex: status?.commitIndex ?? snapshotIndex,
+    commitIndex,
+    commitIndexMax: Math.max(commitIndex, options.before?.commitIndexMax ?? 0),
     appliedIndex: status?.appliedIndex ?? snapshotIndex,
     snapshotIndex,
     progress: live?.progress ?? [],

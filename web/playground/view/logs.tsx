@@ -92,8 +92,15 @@ function Entry({ node, index, shown }: {
   }
   const hasTerm = shown.has("entries");
   const look = `entry ${entry.kind} ${termClass(hasTerm ? entry.term : 1)}`;
-  const content = <>{entry.label}{hasTerm && <small>t{entry.term}</small>}</>;
-  if (!shown.has("stages")) return <span class={`${look} disk`}>{content}</span>;
+  const term = hasTerm && <small>t{entry.term}</small>;
+  if (!shown.has("stages")) {
+    // Until a lesson explains the stages, an uncommitted entry looks like the uncommitted value of a node.
+    const isPending = index > node.commitIndexMax;
+    const mark = isPending && entry.kind === "command" && "?";
+    return (
+      <span class={`${look} ${isPending ? "pending" : "disk"}`}>{entry.label}{mark}{term}</span>
+    );
+  }
   const stages: (keyof typeof STAGES)[] = [index <= node.durableIndex ? "disk" : "memory"];
   if (index <= node.commitIndex) stages.push(index <= node.appliedIndex ? "applied" : "committed");
   const name = `${entry.label}, term ${entry.term}, ${
@@ -106,7 +113,8 @@ function Entry({ node, index, shown }: {
       aria-label={name}
       title={name}
     >
-      {content}
+      {entry.label}
+      {term}
     </span>
   );
 }
