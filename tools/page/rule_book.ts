@@ -44,7 +44,10 @@ function patchOf({ file, anchor, replacement }: Edit): Patch {
   const at = source.indexOf(anchor);
   const end = source.indexOf("\n", at + anchor.length - 1) + 1;
   const lines = source.slice(source.lastIndexOf("\n", at) + 1, end);
-  const unindent = (text: string) => text.replaceAll(/^ +/gm, "").trim();
+  // Removes only the indentation of the first line, so that nested lines stay indented.
+  const indent = /^ */.exec(lines)![0].length;
+  const unindent = (text: string) =>
+    text.replaceAll(/^ +/gm, (spaces) => spaces.slice(indent)).trim();
   return {
     file,
     removed: unindent(lines),

@@ -92,6 +92,11 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await page.shows("#verdict", /^No acknowledged write is lost/);
   },
 
+  "the diff of a bug keeps the lines and the indentation of the source": async (page) => {
+    await follow(page, "#bug=unconfirmed-read");
+    await page.shows("#guide figure", /quorumValue\(\n {2}state\.configuration,\n/);
+  },
+
   "a link printed by the simulator replays to the same digest, also with the production storage":
     async (
       page,

@@ -41,6 +41,8 @@ const READ_WORDS = `[...document.querySelectorAll("#app *")].flatMap((element) =
   ...[...element.childNodes].map((child) => child.nodeValue),
 ]).join(" ")`;
 
+const FOCUSED_TEXT = "document.activeElement.textContent";
+
 const COUNT_CONTROLS =
   `document.querySelectorAll("a, button, input, select, [role=button], [tabindex='0']").length`;
 
@@ -106,11 +108,15 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     await page.click("Motion");
     await page.evaluate(`document.querySelector("#guide .primary").focus()`);
     for (let number = 2; number <= BASICS.steps.length; number++) {
-      if (await page.evaluate(`document.activeElement.id === "step"`)) await page.press("Tab");
+      if (BASICS.steps[number - 1]!.question) {
+        assert(await page.evaluate(`document.activeElement.matches(".question")`));
+        await page.press("Tab");
+      } else assertEquals(await page.evaluate(FOCUSED_TEXT), "Next");
       await page.press("Enter");
       await page.shows("#guide", new RegExp(`Step ${number} of`));
     }
     await page.shows("#step", /called Raft/);
+    assertEquals(await page.evaluate(FOCUSED_TEXT), "Next lesson");
   },
 
   "each later lesson plays from end to end, with only the panels that it needs": async (page) => {
@@ -137,14 +143,61 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     await page.click("Write");
     await page.shows("#guide", /You have taken over/);
   },
+
+  "the arrow keys move between steps, and stop at a question": async (page) => {
+    await page.click("Lessons");
+    await page.click("The log");
+    await page.waitFor(`${FOCUSED_TEXT} === "Start"`);
+    for (const key of ["ArrowRight", "ArrowRight", "ArrowRight"]) await page.press(key);
+    await page.shows("#guide", /Your guess.*Step 1 of/s);
+    assertEquals(await page.evaluate(FOCUSED_TEXT), "Yes");
+    await page.press("Space");
+    await page.shows("#step", /an empty log\?\s+Not quite\. The answer: No\./);
+    await page.press("ArrowLeft");
+    await page.shows("#guide", /Step 1 of/);
+  },
+
+  "the lesson on the log marks only the uncommitted entry, also while nodes are down": async (
+    page,
+  ) => {
+    for (const name of ["No", "No"]) await page.click(name);
+    await page.shows(
+      "#logs",
+      /n1\s+down\s+x=1\s+x=2\s+n2\s+x=1\s+x=2\s+x=3\?\s+n3\s+down\s+x=1\s+x=2\s*$/,
+    );
+    const countPending = `document.querySelectorAll("#logs .pending").length`;
+    assertEquals(await page.evaluate(countPending), 1);
+    await assertAccessible(page);
+    await page.press("Space");
+    await page.shows("#guide", /Step 4 of/);
+    assertEquals(await page.evaluate(countPending), 0);
+  },
+
+  "on a phone, the diagram and the text stay on the screen with the buttons of each step": async (
+    page,
+  ) => {
+    await page.emulate({ width: 390, height: 750, isMotionReduced: true });
+    await page.click("Lessons");
+    await page.click("A harmless split brain");
+    for (const [at, step] of LESSONS.get("split-brain")!.steps.entries()) {
+      await play(page, step, at);
+      const [diagram, text] = await page.evaluate<DOMRect[]>(`{
+        document.querySelector(".steps .buttons").scrollIntoView({ block: "end" });
+        ["#ring", "#step"].map((it) => document.querySelector(it).getBoundingClientRect().toJSON());
+      }`);
+      assertLessOrEqual(0, diagram!.top);
+      assertLessOrEqual(diagram!.bottom, text!.top);
+    }
+  },
 };
 
 async function play(page: BrowserPage, { question, text, rule }: Step, at: number): Promise<void> {
   await page.click(question?.answer ?? (at === 0 ? "Start" : "Next"));
   const link = rule ? `\\s+Rule ${rule}` : "";
+  const answer = question ? `${RegExp.escape(question.text)}\\s+Right.*` : "";
   await page.shows(
     "#step",
-    new RegExp(`^${question ? "Right.*" : ""}${RegExp.escape(text)}${link}`, "s"),
+    new RegExp(`^${answer}${RegExp.escape(text)}${link}`, "s"),
   );
 }
 

@@ -2,6 +2,7 @@
 
 import type { VNode } from "preact";
 import type { Session } from "../play/link.ts";
+import { partsOf } from "../play/progress.ts";
 import type { Frame } from "../record/frame.ts";
 import { safetyOf } from "../record/verdict.ts";
 import { FRAMES_MAX } from "../run/run.ts";
@@ -50,6 +51,7 @@ export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode
         <Steps
           session={session}
           hasMotion={hasMotion}
+          hasArrowKeys={!showsAll && !partsOf(session).has("time")}
           onward={isInLesson && onward}
         />
       )}

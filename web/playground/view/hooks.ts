@@ -34,9 +34,9 @@ export function useKeyboard(player: Player, isEnabled: boolean): void {
   useLayoutEffect(() => {
     if (!isEnabled) return;
     const onKey = (event: KeyboardEvent) => {
-      const { key, shiftKey, altKey, ctrlKey, metaKey } = event;
+      const { key, shiftKey } = event;
       const isIn = (selector: string) => (event.target as Element).closest(selector) !== null;
-      if (altKey || ctrlKey || metaKey || isIn("dialog, select, .scrolls:focus-visible")) return;
+      if (isForBrowser(event)) return;
       if (key === "ArrowLeft" || key === "ArrowRight") {
         const direction = key === "ArrowLeft" ? -1 : 1;
         if (shiftKey) player.skip(direction);
@@ -50,6 +50,26 @@ export function useKeyboard(player: Player, isEnabled: boolean): void {
     addEventListener("keydown", onKey);
     return () => removeEventListener("keydown", onKey);
   }, [player, isEnabled]);
+}
+
+/** Calls `onArrow` with -1 for the key Left and with 1 for Right, while `isEnabled` is true. */
+export function useArrowKeys(isEnabled: boolean, onArrow: (direction: 1 | -1) => void): void {
+  useLayoutEffect(() => {
+    if (!isEnabled) return;
+    const onKey = (event: KeyboardEvent) => {
+      if (isForBrowser(event) || (event.key !== "ArrowLeft" && event.key !== "ArrowRight")) return;
+      event.preventDefault();
+      onArrow(event.key === "ArrowLeft" ? -1 : 1);
+    };
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  });
+}
+
+/** Whether a key press is a browser shortcut, or goes to an element that handles keys itself. */
+function isForBrowser({ altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
+  return altKey || ctrlKey || metaKey ||
+    (target as Element).closest("dialog, select, .scrolls:focus-visible") !== null;
 }
 
 /** Keeps the link to the run in the address bar, after each move and pause. */

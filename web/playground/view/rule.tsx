@@ -59,8 +59,10 @@ export function BugPatch({ name }: { readonly name: string }): VNode {
   return (
     <figure>
       <figcaption>{file}</figcaption>
-      <del>{removed}</del>
-      {added && <ins>{added}</ins>}
+      <div class="patch">
+        {removed.split("\n").map((line, at) => <del key={at}>{line}</del>)}
+        {added && added.split("\n").map((line, at) => <ins key={at}>{line}</ins>)}
+      </div>
     </figure>
   );
 }

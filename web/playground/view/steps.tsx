@@ -6,12 +6,18 @@ import type { Session } from "../play/link.ts";
 import { progressOf } from "../play/progress.ts";
 import { outcomeName, requestName } from "../record/wording.ts";
 import type { Question } from "../run/scenario.ts";
+import { useArrowKeys } from "./hooks.ts";
 import { RuleLink } from "./rule.tsx";
 
+/** Selects Start, Next, Skip ahead or the link to the next lesson. */
+const FORWARD_BUTTON = ".primary, .skip";
+
 /** The steps of a story that the reader has not taken over. */
-export function Steps({ session, hasMotion, onward }: {
+export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
   readonly session: Session;
   readonly hasMotion: boolean;
+  /** Whether Left and Right move between steps. Once the timeline is shown, they move between events. */
+  readonly hasArrowKeys: boolean;
   /** Takes the place of Next after the last step. */
   readonly onward: ComponentChildren;
 }): VNode {
@@ -21,12 +27,15 @@ export function Steps({ session, hasMotion, onward }: {
   const [guesses, setGuesses] = useState<Readonly<Record<number, string>>>({});
   const [step, next] = [steps[at], steps[doneCount]];
   const question = isBetween ? next?.question : undefined;
-  const text = useRef<HTMLDivElement>(null);
-  const hasClicked = useRef(false);
-  // A button that disappears must not take the focus with it.
+  const root = useRef<HTMLDivElement>(null);
+  const find = (selector: string) => root.current!.querySelector<HTMLElement>(selector);
+  // A reader who comes from another lesson or from the menu has lost the focus with that link.
+  const hasInteracted = useRef(kind === "lesson" && navigator.userActivation.hasBeenActive);
+  // When the focused button disappears, the focus moves to the button that continues. A question gets
+  // the focus as a whole, so that one Enter too many does not choose an answer.
   useLayoutEffect(() => {
-    if (!hasClicked.current || document.activeElement !== document.body) return;
-    text.current?.focus({ preventScroll: true });
+    if (!hasInteracted.current || document.activeElement !== document.body) return;
+    (find(".question") ?? find(FORWARD_BUTTON) ?? find("#step"))!.focus({ preventScroll: true });
   }, [at, isBetween]);
   const proceed = () => {
     if (hasMotion && isBetween) player.play();
@@ -36,16 +45,18 @@ export function Steps({ session, hasMotion, onward }: {
     setGuesses({ ...guesses, [doneCount]: choice });
     proceed();
   };
-  const answer = step?.question?.answer;
+  const goBack = () => player.seek(stepEnds[at - 1] ?? 0);
+  useArrowKeys(hasArrowKeys, (direction) => {
+    hasInteracted.current = true;
+    if (direction < 0) goBack();
+    else if (question) find(".question button")!.focus();
+    else find(FORWARD_BUTTON)?.click();
+  });
   const request = player.frame.requests.at(-1);
   return (
-    <div class="steps" onClickCapture={() => hasClicked.current = true}>
-      <div id="step" ref={text} tabIndex={-1} aria-live="polite">
-        {answer && at in guesses && (
-          <p>
-            <b>{guesses[at] === answer ? "Right" : "Not quite. The answer"}: {answer}.</b>
-          </p>
-        )}
+    <div class="steps" ref={root} onClickCapture={() => hasInteracted.current = true}>
+      <div id="step" tabIndex={-1} aria-live="polite">
+        {step?.question && <Answer question={step.question} guess={guesses[at]} />}
         <p>{step?.text ?? intro} {step?.rule && <RuleLink id={step.rule} isLong />}</p>
         {isBetween && step?.result && <p class="result">{step.result}</p>}
         {!next && kind === "from" && request && (
@@ -58,18 +69,31 @@ export function Steps({ session, hasMotion, onward }: {
       <div class="buttons">
         {!next && onward}
         {next && !question && (
-          <button type="button" class={isBetween ? "primary" : ""} onClick={proceed}>
+          <button type="button" class={isBetween ? "primary" : "skip"} onClick={proceed}>
             {!isBetween ? "Skip ahead" : player.index === 0 ? "Start" : "Next"}
           </button>
         )}
         {kind === "lesson" && at >= 0 && (
           <>
-            <button type="button" onClick={() => player.seek(stepEnds[at - 1] ?? 0)}>Back</button>
+            <button type="button" onClick={goBack}>Back</button>
             <span class="quiet">Step {at + 1} of {steps.length}</span>
           </>
         )}
       </div>
     </div>
+  );
+}
+
+/** Repeats a question with its answer, and says whether the reader's guess, if any, was right. */
+function Answer({ question: { text, answer }, guess }: {
+  readonly question: Question;
+  readonly guess: string | undefined;
+}): VNode {
+  const lead = guess === answer ? "Right" : guess ? "Not quite. The answer" : "The answer";
+  return (
+    <p class="answer">
+      <span class="quiet">{text}</span> <b>{lead}: {answer}.</b>
+    </p>
   );
 }
 
@@ -80,7 +104,7 @@ function Choices(
   },
 ): VNode {
   return (
-    <div class="question" role="group" aria-labelledby="question">
+    <div class="question" role="group" aria-labelledby="question" tabIndex={-1}>
       <p id="question">
         <b>Your guess.</b> {question.text}
       </p>
