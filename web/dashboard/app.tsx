@@ -139,6 +139,7 @@ function useTicks(isLive: boolean): [tick: number, advance: () => void] {
 
 /** Asks for a token. `refusal` is the node's answer to the present one. */
 function SignIn({ refusal }: { readonly refusal: string }): JSX.Element {
+  useLayoutEffect(() => document.querySelector<HTMLElement>("#sign-in input")?.focus(), []);
   return (
     <Card id="sign-in" title="This cluster requires a token">
       {token !== null && <p class="notice bad" role="alert">{refusal}</p>}

@@ -16,6 +16,7 @@ Deno.test(
     const node = await site.start({ ...site.closed, "backup-dir": site.path("backups") });
     await using page = await BrowserPage.open(`${node.url}/`);
     const signIn = async (token: string) => {
+      await page.waitFor(`document.activeElement?.name === "token"`);
       await page.fill("Token", token);
       await page.click("Sign in");
     };

@@ -91,6 +91,8 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
 
     await page.click("Changes");
     await page.select("From: unit", "date and time");
+    assertEquals(await page.evaluate(`document.querySelector("[name='to kind']").value`), "now");
+    assertFalse(await page.offers("To"));
     await page.fill("From", local);
     await page.click("Show");
     await page.shows("#diff", /1 key differs[^]*− first\s+\+ second/);

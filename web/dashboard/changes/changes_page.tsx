@@ -77,7 +77,7 @@ function Toolbar(): JSX.Element {
           </p>
         )}
       <MomentField label="From" name="from" revision={from} />
-      <MomentField label="To" name="to" revision={revision} placeholder="now" />
+      <MomentField label="To" name="to" revision={revision} offersNow />
       <button type="submit">Show</button>
     </MomentForm>
   );

@@ -15,16 +15,18 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 };
 const DATE = "date and time";
 const REVISION = "revision";
+const NOW = "now";
 
 /** Asks for a moment. It begins with `revision`, if that is given. */
-export function MomentField({ label, name, revision, placeholder }: {
+export function MomentField({ label, name, revision, offersNow }: {
   readonly label: string;
   readonly name: string;
   readonly revision?: number | undefined;
-  readonly placeholder?: string;
+  /** Whether "now" is a choice, and the default. It has no input field, so it counts as empty. */
+  readonly offersNow?: boolean;
 }): JSX.Element {
   const nowMs = useSession().node.timeMs;
-  const kinds = [...Object.keys(UNIT_MS), DATE, REVISION];
+  const kinds = [...offersNow ? [NOW] : [], ...Object.keys(UNIT_MS), DATE, REVISION];
   const [{ kind, text }, setMoment] = useState({
     kind: revision === undefined ? kinds[0]! : REVISION,
     text: `${revision ?? ""}`,
@@ -46,7 +48,7 @@ export function MomentField({ label, name, revision, placeholder }: {
           {...input}
           name={name}
           value={text}
-          placeholder={placeholder}
+          hidden={kind === NOW}
           onInput={({ currentTarget }) => setMoment({ kind, text: currentTarget.value })}
         />
       </label>
