@@ -147,7 +147,7 @@ function SignIn({ refusal }: { readonly refusal: string }): JSX.Element {
         <label>
           Token <input name="token" type="password" pattern="\s*[!-~]+\s*" required />
         </label>
-        <p class="quiet">This tab keeps it until you close the tab or sign out.</p>
+        <p class="quiet">This tab keeps the token until you close the tab or sign out.</p>
         <button type="submit" class="primary">Sign in</button>
       </Form>
     </Card>

@@ -73,7 +73,7 @@ Deno.test(
 
     await page.click("Sign out");
     await signIn(token);
-    await page.shows("main", /needs the right tokens/);
+    await page.shows("main", /needs a token with the right "tokens"/);
     assertFalse(await page.offers("Access"));
     await page.click("Sign out");
     await signIn(site.root);

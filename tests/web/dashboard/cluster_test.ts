@@ -72,7 +72,7 @@ Deno.test("a follower that lacks entries committed at the previous poll is repor
   const { findings } = healthOf(polled(at(6_000, 5_900, 3_000, 4_500), before));
   assertEquals(findings.map(({ problem, remedy }) => `${problem} ${remedy}`), [
     "n3 is 3,000 entries behind. It will catch up in about 3 s.",
-    "n4 is 1,500 entries behind. It is not gaining: if that lasts, check its disk and network.",
+    "n4 is 1,500 entries behind. It is not catching up. If this continues, check its disk and network.",
   ]);
 });
 

@@ -318,7 +318,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.click("Match case");
     await page.shows("#folder", /0 matches/);
     await show("keys?search=users/*");
-    await page.shows("#folder", /no wildcard/);
+    await page.shows("#folder", /not a wildcard/);
     assert(await page.offers("Match case"));
   },
 };

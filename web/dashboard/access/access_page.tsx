@@ -17,7 +17,9 @@ export function AccessPage(): JSX.Element {
   return (
     <Loaded query={useQuery(load, { key: [mayManage], version: tick })}>
       {(answers) => {
-        if (answers === null) return <p class="quiet">This page needs the right tokens.</p>;
+        if (answers === null) {return (
+            <p class="quiet">This page needs a token with the right "tokens".</p>
+          );}
         const [{ enabled, token }, { tokens }, { roles }] = answers;
         return (
           <>

@@ -56,7 +56,7 @@ export function RolesCard(
           change={async () => void await send("deleteRole", { name: toDelete })}
           onClose={() => setToDelete(null)}
         >
-          <p>{counted(holders, "token loses", "tokens lose")} it at once.</p>
+          <p>{counted(holders, "token loses", "tokens lose")} this role at once.</p>
         </Dialog>
       )}
     </Card>

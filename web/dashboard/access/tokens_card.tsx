@@ -122,7 +122,7 @@ function NewToken(
         Name <input name="name" required />
       </label>
       <Choice
-        legend="Proven by"
+        legend="Authenticates with"
         options={{ secret: "A secret", certificate: "A client certificate" }}
         chosen={proof}
         onChoose={setProof}

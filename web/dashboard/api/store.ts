@@ -102,7 +102,7 @@ export async function readEntry(
 export async function commit(
   writes: readonly Write[],
   idempotencyKey: string,
-  { conflict = "Another write to the key came first" } = {},
+  { conflict = "Another write has changed the key in the meantime" } = {},
 ): Promise<Commit> {
   const compare = writes.map(({ key, expected }) => ({ key, target: "mod", value: expected }));
   const success = writes.map((write) => new RawValue(operationOf(write)));

@@ -48,7 +48,7 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
               )}
               {counted(count, "key differs", "keys differ")}.
               {count > changes.length &&
-                ` Here are ${changes.length}; a longer prefix shows others.`}
+                ` Only ${changes.length} are shown. Use a longer prefix to see the others.`}
             </p>
             {changes.map((change, at) => (
               <ChangeRow

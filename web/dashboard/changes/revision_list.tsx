@@ -52,7 +52,7 @@ function RevisionList({ query }: { readonly query: Query<ChangesAnswer> }): JSX.
     <Loaded query={query}>
       {({ revisions, next }) => (
         <>
-          {revisions.length === 0 && <p class="quiet">The history has no such change.</p>}
+          {revisions.length === 0 && <p class="quiet">The history has no matching changes.</p>}
           <ol class="list">
             {revisions.map(({ revision, timeMs, changes, count }) => (
               <li key={revision}>

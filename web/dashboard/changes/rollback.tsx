@@ -106,7 +106,7 @@ function Plan(
       <p>
         {changes.length === 0
           ? "There is nothing to restore."
-          : "Many keys take several transactions, and one that changes meanwhile is skipped. These will be:"}
+          : "A large rollback takes several transactions, and skips any key that changes meanwhile. It will make these changes:"}
       </p>
       <Sample items={changes}>
         {({ key, kind }) => (

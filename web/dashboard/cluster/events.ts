@@ -25,19 +25,19 @@ export function describeEvent(
     case "votes":
       return ["good", `${self} became a voter`];
     case "damaged":
-      return ["bad", `${self} found damaged data on its disk`];
+      return ["bad", `${self} found corrupt data on its disk`];
     case "repaired":
       return ["good", `${self} repaired its data from its peers`];
     case "short_of_room":
       return ["warning", `The disk of ${self} became nearly full`];
     case "has_room":
-      return ["good", `The disk of ${self} has room again`];
+      return ["good", `The disk of ${self} has enough free space again`];
     case "memory_high":
       return ["warning", `${self} found the store nearly full`];
     case "memory_full":
       return ["bad", `${self} found the store full`];
     case "memory_ok":
-      return ["good", "The store has room again"];
+      return ["good", "The store has enough free memory again"];
     case "leader_elected":
       return ["leader", `${event.leaderId} leads term ${event.term}`];
     case "leader_lost":

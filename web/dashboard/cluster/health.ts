@@ -45,7 +45,7 @@ export function healthOf(cluster: Cluster): Health {
       kind: "member",
       level: "warning",
       problem: `${nodeId} knows no leader.`,
-      remedy: "If that lasts, check the network between the voters, and their disks.",
+      remedy: "If this continues, check the network between the voters, and their disks.",
       ...since && { since },
     };
     const headline = "No leader: writes wait for an election.";
@@ -98,7 +98,7 @@ function lagFindingOf(
     ...finding,
     problem: `${id} is ${counted(lag.entries, "entry", "entries")} behind.`,
     remedy: lag.remainingMs === null
-      ? "It is not gaining: if that lasts, check its disk and network."
+      ? "It is not catching up. If this continues, check its disk and network."
       : `It will catch up in about ${duration(Math.max(1_000, lag.remainingMs))}.`,
   };
 }

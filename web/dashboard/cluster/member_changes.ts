@@ -54,7 +54,7 @@ export function memberChanges(cluster: Cluster, member?: Member): MemberChange[]
     },
     {
       verb: "Change URL",
-      consequence: `The other members dial ${id} at the new URL.`,
+      consequence: `The other members connect to ${id} at the new URL.`,
       asks: "url",
       request: (url) => change({ move: [{ id, url }] }),
     },

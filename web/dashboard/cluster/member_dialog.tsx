@@ -28,7 +28,7 @@ export function MemberDialog(
 
   async function change(_: string, { url = "", id }: FormFields): Promise<undefined> {
     if (asks === "id" && id !== member?.id) {
-      throw new Error(`Nothing was changed: The id is ${member?.id}`);
+      throw new Error(`Nothing was changed: Type the id ${member?.id} to confirm`);
     }
     const [op, fields] = request(url);
     await send(op, fields);

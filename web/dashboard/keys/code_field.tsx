@@ -56,7 +56,8 @@ export function CodeField({ label, takesFocus, onInput, ...content }: Content & 
       </div>
       {hasFailed && (
         <p class="notice bad" role="alert">
-          The node has not sent the editor. <button type="button" onClick={load}>Try again</button>
+          Cannot load the editor from the node.{" "}
+          <button type="button" onClick={load}>Try again</button>
         </p>
       )}
       <section ref={host} />

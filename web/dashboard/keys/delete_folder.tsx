@@ -26,7 +26,7 @@ export function DeleteFolder(
   const [result, setResult] = useState<PrefixDeleted | null>(null);
 
   async function remove(_: string, { word }: FormFields): Promise<undefined> {
-    if (word !== "delete") throw new Error("Nothing was deleted: The word is delete");
+    if (word !== "delete") throw new Error('Nothing was deleted: Type "delete" to confirm');
     setResult(await deletePrefix(send, prefix, options));
   }
 
@@ -62,8 +62,8 @@ export function DeleteFolder(
           <p>
             This deletes{" "}
             <b>{counted(count, "key")}</b>, including those in its folders. Thousands of keys take
-            several transactions, between which programs see a part of them. You can roll the folder
-            back only if the history has room for these keys.
+            several transactions, so programs may see a partly deleted folder. You can roll the
+            folder back only if the history has room for these keys.
           </p>
         )}
       </Loaded>

@@ -84,7 +84,9 @@ function OpenKey({ name }: { readonly name: string }): JSX.Element {
             ? <EntryView name={name} entry={entry} />
             : <p class="quiet">This key does not exist{revision && " at this revision"}.</p>}
       </Loaded>
-      {hasDraft && !isEditing && <p class="notice warning">Edit opens your unsaved draft.</p>}
+      {hasDraft && !isEditing && (
+        <p class="notice warning">You have an unsaved draft. Edit opens it.</p>
+      )}
       {entry && isHiddenFromPrograms(name) && <p class="notice warning">{HIDDEN_KEY_WARNING}</p>}
       {mayWrite && !mayEdit && <p class="quiet">The dashboard edits values of up to 1 MiB.</p>}
       {entry && revision === undefined && <Author name={name} modRevision={entry.modRevision} />}

@@ -65,7 +65,9 @@ export function LargestList(): JSX.Element {
             <Total count={page.count}>, {size(page.memoryBytes)} of memory</Total>
             <KeyTable {...page} totalBytes={page.memoryBytes} />
             {listed < page.count && (
-              <p class="quiet">Smaller entries have {counted(page.count - listed, "more key")}.</p>
+              <p class="quiet">
+                Not listed: {counted(page.count - listed, "more key")} in smaller entries.
+              </p>
             )}
           </>
         );
@@ -95,7 +97,7 @@ export function SearchList(): JSX.Element {
           <p class="quiet" role="status">
             {counted(page.items.length, "match", "matches")}
             {(page.next ?? page.previous) && " on this page"}
-            {page.items.length === 0 && search.includes("*") && ". A * is no wildcard."}
+            {page.items.length === 0 && search.includes("*") && ". A * is not a wildcard."}
           </p>
           <KeyTable {...page} folders={[]} />
           <Pager previous={page.previous} next={page.next} />

@@ -87,7 +87,7 @@ export function startOfKey(prefix: string): string {
  */
 export function keyOfText(text: string, folder = ""): string {
   const key = parseKey(text, databaseOf(folder));
-  if (key?.parts.length === 0) throw new SyntaxError("A key has at least one part");
+  if (key?.parts.length === 0) throw new SyntaxError("A Deno KV key needs at least one part");
   return key === null ? text : storedKeyOf(key);
 }
 

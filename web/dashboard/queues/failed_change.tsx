@@ -31,8 +31,8 @@ export async function apply(
   const { changed, gone, unreadable } = await work(QUEUE_STORE, selection, options);
   return [
     `${verb === "Retry" ? "Retried" : "Discarded"} ${counted(changed, "message")}.`,
-    gone > 0 && `Another operator or their expiry came first for ${grouped(gone)}.`,
-    unreadable > 0 && `Left ${grouped(unreadable)} that no listener can read.`,
+    gone > 0 && `Skipped ${grouped(gone)} that had expired or had already been handled.`,
+    unreadable > 0 && `Skipped ${grouped(unreadable)} that no listener can read.`,
   ].filter(Boolean).join(" ");
 }
 

@@ -123,7 +123,7 @@ async function openSeed(fields: URLSearchParams): Promise<Opened> {
 function parseMove(text: string): Move {
   const [, frame, afterMs, action] = /^(\d+) (\d{1,5}) (.+)$/.exec(text) ?? [];
   if (action === undefined || Number(frame) >= FRAMES_MAX) {
-    throw new RangeError(`"${text}" is no move`);
+    throw new RangeError(`"${text}" is not a valid move: Expected "EVENT MS ACTION"`);
   }
   return { frame: Number(frame), afterMs: Number(afterMs), action };
 }

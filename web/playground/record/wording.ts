@@ -12,7 +12,7 @@ export function listOf(names: readonly string[]): string {
 
 /** Returns the name of a node's role. */
 export function roleName({ role }: Pick<NodeView, "role">): string {
-  return role === "outside" ? "no member" : role.replace("_", "-");
+  return role === "outside" ? "not a member" : role.replace("_", "-");
 }
 
 /** Names a range of entries. */

@@ -137,7 +137,7 @@ function nodeNamed({ cluster }: World, id: string | undefined): Node {
 
 function oneOf<Word extends string>(word: string | undefined, choices: readonly Word[]): Word {
   if (choices.includes(word as Word)) return word as Word;
-  throw new RangeError(`"${word ?? ""}" is none of ${choices.join(", ")}`);
+  throw new RangeError(`"${word ?? ""}" is not one of ${choices.join(", ")}`);
 }
 
 function setDisk({ recorder }: World, node: Node, state: DiskFault | "ok"): void {

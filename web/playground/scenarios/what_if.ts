@@ -107,7 +107,7 @@ function parseNodes(json: string): LiveNode[] {
 function parseNode(fields: Readonly<Record<string, unknown>>): LiveNode {
   const { id, role, voter, up } = fields;
   if (typeof id !== "string" || !/^[\w.-]{1,64}$/.test(id)) {
-    throw new RangeError(`${JSON.stringify(id)} is no id of a node`);
+    throw new RangeError(`${JSON.stringify(id)} is not a valid node id`);
   }
   if (typeof voter !== "boolean" || typeof up !== "boolean") {
     throw new RangeError(`"voter" and "up" of ${id} must be true or false`);

@@ -12,13 +12,13 @@ const TOPICS = {
   Values:
     "Each node shows the last value of x that it has saved. A question mark says that the node does not know yet whether that value is committed.",
   Messages:
-    "Requests are filled, responses hollow. Small arrows are heartbeats, or messages that will not arrive. Select one to pause and lose it.",
+    "Requests are filled, responses hollow. Small arrows are heartbeats, or messages that will not arrive. Select a message to pause; you can then drop it.",
   Entries:
     "x=2 is a write. A leader opens its term with a no-op. conf and joint list the members. snap marks entries that a snapshot has replaced.",
   Stages:
     "An entry is first in memory, then on disk. Once committed it is never replaced, and each node applies it to its copy of x.",
   Timeline:
-    "Drag through it. A triangle is an action, a circle an answer to a client, a diamond a broken rule. Act in the past to start another future.",
+    "Drag through it. A triangle is an action, a circle a response to a client, a diamond a broken rule. Act in the past to start another future.",
   Keyboard:
     "Space plays and pauses. Left and Right move by one event, and with Shift to the next notable one. In a lesson without the timeline, they move by one step.",
   Digest:

@@ -132,7 +132,7 @@ function Messages({ player }: { readonly player: Player }): VNode {
           <span>
             <b>{from} to {to}</b> <code>{describeMessage(message)}</code>
           </span>
-          <ActionButton player={player} label="Lose" action={`drop ${id}`} />
+          <ActionButton player={player} label="Drop" action={`drop ${id}`} />
         </li>
       ))}
     </ul>

@@ -11,7 +11,7 @@ export const ShowRule: Context<(id: RuleId) => void> = createContext((_) => {});
 
 const UNLOADED = {
   loading: "Loading…",
-  failed: "Cannot load the rules: The server does not answer.",
+  failed: "Cannot load the rules: The server does not respond.",
 };
 
 /** The button that opens a rule. */
