@@ -91,7 +91,10 @@ function OldBrowser(): JSX.Element {
   );
 }
 
-/** Says who is signed in. The holder of a client certificate has a name, and no token to forget. */
+/**
+ * Shows who is signed in. A user with a client certificate has a name, but no token and so no Sign
+ * out.
+ */
 function Account({ name }: { readonly name: string | undefined }): JSX.Element {
   return (
     <div id="account" class="inline">
@@ -125,7 +128,10 @@ function useRoute(): Route {
   return parseRoute(fragment);
 }
 
-/** Counts the seconds in which the page is live and visible, and the calls of the function. */
+/**
+ * Returns a counter that triggers polling, and a function that increments it at once. The counter
+ * also increases every second while "Live" is checked and the tab is visible.
+ */
 function useTicks(isLive: boolean): [tick: number, advance: () => void] {
   const [tick, setTick] = useState(0);
   const advance = () => setTick((last) => last + 1);
@@ -137,7 +143,7 @@ function useTicks(isLive: boolean): [tick: number, advance: () => void] {
   return [tick, advance];
 }
 
-/** Asks for a token. `refusal` is the node's answer to the present one. */
+/** The sign-in form. `refusal` is the error message with which the node rejected the current token. */
 function SignIn({ refusal }: { readonly refusal: string }): JSX.Element {
   useLayoutEffect(() => document.querySelector<HTMLElement>("#sign-in input")?.focus(), []);
   return (

@@ -1,11 +1,11 @@
 // Numbers, times and lists in words.
 
-/** Groups the digits of an integer. */
+/** Formats an integer with thousands separators: "1,234". */
 export function grouped(value: number): string {
   return value.toLocaleString("en");
 }
 
-/** Rounds a measurement to three digits. */
+/** Formats a measurement with at most three significant digits and at most two decimals. */
 export function rounded(value: number): string {
   return value.toLocaleString("en", {
     maximumSignificantDigits: 3,
@@ -19,7 +19,7 @@ export function counted(count: number, one: string, many = `${one}s`): string {
   return `${grouped(count)} ${count === 1 ? one : many}`;
 }
 
-/** Returns a duration in the largest unit of which it has at least two. */
+/** Formats a duration in the largest unit that it fills at least twice: "90 s", "3 min". */
 export function duration(ms: number): string {
   const units = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "min"]] as const;
   const [unitMs, unit] = units.find(([each]) => ms >= 2 * each) ?? [1_000, "s"];
@@ -31,13 +31,13 @@ export function listed(names: readonly string[]): string {
   return new Intl.ListFormat("en-GB").format(names);
 }
 
-/** Returns a number of bytes in the largest binary unit of which it has at least one. */
+/** Formats a number of bytes in the largest binary unit that it fills, up to GiB: "1.5 KiB". */
 export function size(bytes: number): string {
   const power = [3, 2, 1].find((each) => bytes >= 1_024 ** each) ?? 0;
   return `${rounded(bytes / 1_024 ** power)} ${["B", "KiB", "MiB", "GiB"][power]}`;
 }
 
-/** Returns the beginning of a text that is longer than `length`, and an ellipsis. */
+/** Truncates a text to `length` characters and adds an ellipsis, if it is longer than that. */
 export function shortened(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length).toWellFormed()}…`;
 }

@@ -1,11 +1,15 @@
-// The prefixes of a token. The page uses them to offer only what the node will allow.
+// Checks against the key prefixes that a token may read or write. The dashboard uses them to offer
+// only what the node will allow.
 
-/** Returns whether one of the prefixes covers a key, or all keys below another prefix. */
+/** Returns whether `key` starts with one of the prefixes. `key` may itself be a prefix. */
 export function covers(prefixes: readonly string[], key: string): boolean {
   return prefixes.some((prefix) => key.startsWith(prefix));
 }
 
-/** Returns the parts of `prefix` that the prefixes cover, in order and without overlap. */
+/**
+ * Returns the permitted prefixes within `prefix`, sorted and without overlap. If all of it is
+ * permitted, that is `prefix` itself.
+ */
 export function coveredParts(prefixes: readonly string[], prefix: string): string[] {
   if (covers(prefixes, prefix)) return [prefix];
   const below = prefixes.filter((each) => each.startsWith(prefix)).sort();

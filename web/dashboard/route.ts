@@ -15,38 +15,38 @@ export const PAGES = {
 /** The characters at which folders can end, besides the usual slash. */
 export const DELIMITERS = [":", "."] as const;
 
-/** A view. */
+/** The page and its parameters, as the URL fragment encodes them. */
 export interface Route {
   readonly page: keyof typeof PAGES;
-  /** `explained` for the explanation of the cluster. */
+  /** `explained` opens "How this cluster works" on the Cluster page. */
   readonly view?: string | undefined;
   /** The database whose queue is open. */
   readonly database?: string | undefined;
   readonly prefix?: string | undefined;
-  /** The key that is open, or whose history is. */
+  /** The key to show on the Keys page, or whose history to show on the Changes page. */
   readonly key?: string | undefined;
   /** The text to search for. */
   readonly search?: string | undefined;
-  /** Defined if the search tells upper from lower case. */
+  /** Set if the search is case-sensitive. */
   readonly match?: "case" | undefined;
-  /** The end of a folder's name; a slash if undefined. */
+  /** The character that separates folders in keys; a slash if undefined. */
   readonly delimiter?: typeof DELIMITERS[number] | undefined;
-  /** The last item of the previous page of a list. */
+  /** The cursor for paging forward: the list continues after this item. */
   readonly after?: string | undefined;
-  /** The first item of the next page of a list. */
+  /** The cursor for paging back: the list ends before this item. */
   readonly before?: string | undefined;
   /** The order of a list of keys; by name if undefined. */
   readonly sort?: "size" | undefined;
   /** The revision to show; the present one if undefined. */
   readonly revision?: number | undefined;
-  /** The revision to compare it with. */
+  /** The earlier revision of a diff, which is compared with `revision`. */
   readonly from?: number | undefined;
 }
 
-/** The fields of a query. */
+/** The parameters of a URL query string. */
 export type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** Reads a fragment. Parts that make no sense get their defaults. */
+/** Parses a URL fragment. Invalid or missing parameters get their defaults. */
 export function parseRoute(fragment: string): Route {
   const [, page = "", query] = /^#(\w*)(.*)/s.exec(fragment) ?? [];
   const fields = new URLSearchParams(query);
@@ -70,7 +70,7 @@ export function parseRoute(fragment: string): Route {
   };
 }
 
-/** Returns the link to a view. */
+/** Returns the URL fragment for a route. */
 export function hrefOf({ page, ...fields }: Route): string {
   return `#${page}${queryOf(fields)}`;
 }
@@ -80,7 +80,10 @@ export function hrefOfKey(key: string, delimiter?: Route["delimiter"]): string {
   return hrefOf({ page: "keys", prefix: folderOf(key, delimiter), key, delimiter });
 }
 
-/** Returns a query with its question mark, without the fields that are undefined or empty. */
+/**
+ * Returns a query string with its leading `?`, omitting undefined and empty fields; "" if none is
+ * left.
+ */
 export function queryOf(fields: Fields): string {
   const given = Object.entries(fields).filter(([, value = ""]) => value !== "");
   const query = new URLSearchParams(given.map(([name, value]) => [name, `${value}`]));

@@ -6,29 +6,39 @@ import type { NodeAnswer } from "@raftkv/core/api";
 import type { Commit } from "./api/store.ts";
 import type { Route } from "./route.ts";
 
-/** A write of this page. */
+/** A transaction committed from this dashboard, which "A write, explained" displays. */
 export interface LastCommit extends Commit {
-  /** The ids of the members at that time. */
+  /** The ids of the cluster's members at the time of the write. */
   readonly members: readonly string[];
 }
 
-/** The shared state. */
+/** The state that all pages of the dashboard share. */
 export interface Session {
   readonly route: Route;
-  /** The latest description of the node. Queries of the store run again when its revision changes. */
+  /**
+   * The latest response to the `node` operation. Queries of the store reload when its revision
+   * changes.
+   */
   readonly node: NodeAnswer;
-  /** A number that grows every second while the page is live, and with each of its writes. */
+  /**
+   * A counter that triggers polling. It grows every second while "Live" is on, and after each change
+   * made from the dashboard.
+   */
   readonly tick: number;
-  /** The last write of this page. */
+  /** The last transaction committed from this dashboard, if any. */
   readonly lastCommit: LastCommit | null;
-  /** Reports that this page has changed the store, or the members. */
+  /**
+   * Call this after changing the store or the members, so that the dashboard reloads its data at
+   * once.
+   */
   readonly onChanged: (commit?: Commit) => void;
 }
 
-/** The context of the session. */
 export const SessionContext = createContext<Session | null>(null);
 
-/** Returns the session. */
+/**
+ * Returns the shared state of the dashboard. The component must be inside `SessionContext.Provider`.
+ */
 export function useSession(): Session {
   return useContext(SessionContext)!;
 }

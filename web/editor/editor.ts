@@ -1,8 +1,9 @@
 // The dashboard's editor, on CodeMirror. The dashboard loads it at its first use.
 //
-// It is no member of the workspace, and has a lock file of its own: every task downloads all packages
-// of the workspace's. Its shadow root lets CodeMirror add its styles under the content policy. It changes
-// no text by itself, so it closes no brackets and formats nothing.
+// This package is outside the Deno workspace and has its own lock file, because every task downloads
+// all packages in the workspace's lock file. The editor lives in a shadow root, where CodeMirror can
+// add its styles despite the content security policy. It never changes text by itself, so it does not
+// close brackets or format.
 
 import {
   defaultKeymap,
@@ -38,7 +39,7 @@ const LANGUAGES = { json: jsonLanguage, yaml: yamlLanguage, plain: [] } as const
 const CHECK_DELAY_MS = 300;
 
 const KEYS = keymap.of([
-  // The usual command also removes the white space around the cursor.
+  // CodeMirror's default command for Enter would also remove the white space around the cursor.
   { key: "Enter", run: insertNewlineKeepIndent, shift: insertNewlineKeepIndent },
   ...searchKeymap,
   ...historyKeymap,
@@ -46,8 +47,9 @@ const KEYS = keymap.of([
 ]);
 
 /**
- * Replaces a selection with the typed text, as CodeMirror does with pasted text. Chromium would keep
- * the colours of the selection in inline styles, which the content policy forbids.
+ * Replaces a selection with the typed text, as CodeMirror does with pasted text. Left to itself,
+ * Chromium would keep the colours of the selection in inline styles, which the content security
+ * policy forbids.
  */
 const TYPING_OVER_SELECTION = EditorView.domEventHandlers({
   beforeinput({ inputType, data, cancelable }, view) {
@@ -60,8 +62,8 @@ const TYPING_OVER_SELECTION = EditorView.domEventHandlers({
 });
 
 /**
- * Find and Replace, in which a backslash escapes only with "regexp". CodeMirror's panel leaves
- * `literal` out of its queries, so each is followed by one that has it.
+ * Find and Replace, where a backslash is an escape only in "regexp" mode. CodeMirror's search panel
+ * omits `literal` from its queries, so this extension follows each query with a copy that sets it.
  */
 const SEARCH: Extension = [
   search({ top: true, literal: true }),

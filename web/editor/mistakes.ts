@@ -1,4 +1,4 @@
-// Finds the first mistake in JSON or YAML, and marks its line.
+// Finds the first syntax error in JSON or YAML, and highlights its line.
 
 import { type Extension, StateEffect, StateField, type Text } from "@codemirror/state";
 import { Decoration, type DecorationSet, EditorView } from "@codemirror/view";
@@ -6,12 +6,12 @@ import { printParseErrorCode, visit } from "jsonc-parser";
 import { parseAllDocuments } from "yaml";
 import type { Mistake, Syntax } from "../dashboard/keys/code_editor.ts";
 
-/** The check of a longer YAML text would hold up the typing. */
+/** Longer YAML texts are not checked, because parsing them would delay typing. */
 const YAML_LENGTH_MAX = 200_000;
 
 type Found = readonly [offset: number, message: string];
 
-/** Returns the first mistake; null if there is none, or the text is empty. */
+/** Returns the first syntax error; null if there is none, or if the text is empty or not checked. */
 export function mistakeIn(doc: Text, syntax: Syntax): Mistake | null {
   if (syntax === "plain" || doc.length === 0) return null;
   const found = (syntax === "json" ? inJson : inYaml)(doc.toString());
@@ -21,7 +21,7 @@ export function mistakeIn(doc: Text, syntax: Syntax): Mistake | null {
 function inJson(text: string): Found | null {
   let first: Found | null = null;
   const onError = (code: number, offset: number) => {
-    // The name of a code is a sentence, as in CommaExpected.
+    // Turns the name of an error code into a message: "CommaExpected" becomes "Comma expected".
     first ??= [
       offset,
       printParseErrorCode(code).replace(/\B[A-Z]/g, (at) => ` ${at.toLowerCase()}`),
@@ -41,12 +41,15 @@ function inYaml(text: string): Found | null {
   return error === undefined ? null : [error.pos[0], error.message];
 }
 
-/** Moves the mark to a mistake, or removes it. */
+/**
+ * The CodeMirror effect that highlights the line of a syntax error, or with null removes the
+ * highlight.
+ */
 export const markMistake = StateEffect.define<Mistake | null>();
 
 const LINE = Decoration.line({ class: "mistake" });
 
-/** The mark. */
+/** The CodeMirror extension that highlights the line set by `markMistake`. */
 export const MISTAKE_MARK: Extension = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update(marks, { changes, effects, newDoc }) {

@@ -18,7 +18,7 @@ const CONTROL = {
   font: "inherit",
 };
 
-/** The extension. */
+/** The CodeMirror extension with the editor's styles and syntax colours. */
 export const THEME: Extension = [
   EditorView.theme({
     "&": { position: "absolute !important", inset: 0 },
@@ -38,7 +38,7 @@ export const THEME: Extension = [
     ".cm-panel.cm-search": { paddingRight: "2rem" },
     ".cm-panel.cm-search label": { fontSize: "inherit" },
     ".cm-panel.cm-search [name=close]": { color: "inherit", padding: ".25rem .5rem" },
-    // It would need several cursors.
+    // Hides the button that selects all matches, which would need multiple cursors.
     ".cm-search [name=select]": { display: "none" },
     ".cm-button, .cm-textfield": CONTROL,
   }),

@@ -1,6 +1,7 @@
 /**
- * The playground: the production replica in a page, in virtual time. `run/` simulates, `record/` makes
- * a frame of each event, `play/` moves through the frames, and `view/` draws them.
+ * The playground runs the production replica code in the browser, in virtual time. `run/` simulates
+ * the cluster, `record/` turns each event into a frame, `play/` moves through the frames, and `view/`
+ * draws them.
  *
  * @module
  */

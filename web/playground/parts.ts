@@ -18,7 +18,7 @@ const PARTS = [
   "entries",
   // The messages of an idle cluster.
   "heartbeats",
-  // The four stages of an entry, and their legend.
+  // The four stages of a log entry (in memory, on disk, committed, applied), and their legend.
   "stages",
   // The list of the latest requests, below the logs.
   "requests",
@@ -28,11 +28,11 @@ const PARTS = [
   "tools",
 ] as const;
 
-/** The name of a part. */
+/** A panel, control or label of the page that a lesson can hide. */
 export type Part = typeof PARTS[number];
 
-/** The parts that are on the page. */
+/** The parts of the page that are currently visible. */
 export type Shown = ReadonlySet<Part>;
 
-/** The parts of the sandbox. */
+/** Every part of the page, as the sandbox shows it. */
 export const ALL_PARTS: Shown = new Set(PARTS);

@@ -8,7 +8,7 @@ import { useQuery } from "../ui/use_query.ts";
 import { RolesCard } from "./roles_card.tsx";
 import { TokensCard } from "./tokens_card.tsx";
 
-/** Shows tokens and roles, if the token of the page may manage them. */
+/** Shows tokens and roles, if the signed-in user has the right `tokens`. */
 export function AccessPage(): JSX.Element {
   const { node: { permissions }, tick } = useSession();
   const mayManage = permissions.rights.includes("tokens");

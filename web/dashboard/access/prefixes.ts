@@ -1,9 +1,13 @@
-// The prefixes of a role as the lines of a text field. An edit must never widen one by accident.
+// Converts the key prefixes of a role to and from the lines of a text field. Editing a role must
+// never widen a prefix by accident.
 
 import { printable, printableJson } from "@raftkv/core/api/printable";
 import { prefixOfText } from "../keys/names.ts";
 
-/** Returns a line for each prefix. One that would be read as another becomes a JSON string. */
+/**
+ * Returns one line per prefix, with `*` for the empty prefix. A prefix that `prefixesOfLines` would
+ * misread, or that has unprintable characters, is written as a JSON string.
+ */
 export function linesOfPrefixes(prefixes: readonly string[]): string {
   return prefixes.map((prefix) => {
     if (prefix === "") return "*";
@@ -14,9 +18,11 @@ export function linesOfPrefixes(prefixes: readonly string[]): string {
 }
 
 /**
- * Returns the prefix in each line that is not blank.
+ * Parses the text of `linesOfPrefixes`: one prefix per line, ignoring blank lines. `*` means all
+ * keys.
  *
- * @throws {SyntaxError} if a line ends with a star, or is a malformed JSON string
+ * @throws {SyntaxError} if an unquoted prefix ends with a star, or a quoted one is not a valid JSON
+ * string
  */
 export function prefixesOfLines(text: string): string[] {
   return text.split("\n").map((line) => line.trim()).filter((line) => line !== "").map((line) => {

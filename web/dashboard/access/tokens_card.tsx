@@ -17,7 +17,7 @@ import {
 } from "../ui/form.tsx";
 import { Time } from "../ui/time.tsx";
 
-/** Lists the tokens. `own` is the name of the page's. */
+/** Lists the access tokens. `own` is the name of the token that the user is signed in with. */
 export function TokensCard({ tokens, roles, own }: {
   readonly tokens: readonly TokenJson[];
   readonly roles: readonly RoleJson[];

@@ -12,19 +12,20 @@ import { type Value, valueFields } from "../keys/value.ts";
 import { token } from "./token.ts";
 
 const NODE_TIMEOUT_MS = 5_000;
-/** A busy node needs seconds to read a million keys. */
+/** The timeout of `scan`. A busy node needs seconds to read a million keys. */
 const SCAN_TIMEOUT_MS = 30_000;
 
 const node = connectionFor(NODE_TIMEOUT_MS);
 const scanning = connectionFor(SCAN_TIMEOUT_MS);
 
 function connectionFor(nodeTimeoutMs: number): NodeConnection {
-  // The time limit is longer than the node's own, whose failure says more.
+  // The client's timeout is longer than the node's, because the node's timeout error is more
+  // informative.
   const options = { token: token ?? undefined, timeoutMs: nodeTimeoutMs + 2_000 };
   return new NodeConnection(new URL(".", location.href).href, options);
 }
 
-/** A key's value and history. */
+/** A key's stored bytes and encoding, with its `modRevision`, version and lease. */
 export type Entry = StoredBytes;
 
 /** A write of one key. */
@@ -39,18 +40,20 @@ export interface Write {
 /** A committed transaction. */
 export interface Commit {
   readonly revision: number;
-  /** The header `Server-Timing`. */
+  /**
+   * The `Server-Timing` header of the response, which holds the duration of each phase of the write.
+   */
   readonly timing: string;
-  /** The node that answered. */
+  /** The id of the node that responded. */
   readonly nodeId: string;
 }
 
-/** Whether an error is a failure with this code. */
+/** Whether `error` is a `KvError` with this code. */
 export function hasCode(error: unknown, code: FailureCode): boolean {
   return error instanceof KvError && error.code === code;
 }
 
-/** Sends an operation. */
+/** Sends an API operation to the node that serves the page, and returns the body of the response. */
 export async function send<Name extends OperationName>(
   op: Name,
   fields: RequestOf<Name>,
@@ -58,7 +61,7 @@ export async function send<Name extends OperationName>(
   return (await node.send(op, fields)).body;
 }
 
-/** Reads from the state of this node. */
+/** Sends a read with stale consistency, which the serving node handles from its local state. */
 export function read<Name extends OperationName>(
   op: Name,
   fields: RequestOf<Name>,
@@ -66,7 +69,7 @@ export function read<Name extends OperationName>(
   return send(op, { ...fields, consistency: "stale" });
 }
 
-/** Does the same with an operation that reads all keys of a folder, and waits longer. */
+/** Like `read`, but with a longer timeout, for operations that scan all keys of a folder. */
 export async function scan<Name extends "folder" | "sizes" | "search">(
   op: Name,
   fields: RequestOf<Name>,
@@ -78,7 +81,8 @@ export async function scan<Name extends "folder" | "sizes" | "search">(
 /**
  * Reads the exact bytes of a key; null if it does not exist at the revision.
  *
- * @param options `known` is an earlier result, which the node does not send again.
+ * @param options `known` is an earlier result. If the key is unchanged, the node does not send it
+ * again.
  */
 export async function readEntry(
   key: string,
@@ -108,7 +112,8 @@ export async function commit(
   const success = writes.map((write) => new RawValue(operationOf(write)));
   const txn = { compare, success, idempotencyKey, explain: true };
   const { body: { succeeded, revision }, headers } = await node.send("txn", txn);
-  // A follower answers before it has applied the write, which the next reads should see.
+  // A follower responds before it has applied the write. Wait for that, so that the next stale reads
+  // see it.
   const applied = { prefix: writes[0]?.key, countOnly: true, minRevision: revision, timeout: 500 };
   if (writes.length > 0) await read("range", applied).catch(() => {});
   if (!succeeded) {

@@ -9,7 +9,7 @@ import { Loaded } from "../ui/loaded.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { ValueDiff } from "./value_diff.tsx";
 
-/** A change, and the revisions around it. */
+/** A changed key, and the two revisions that are compared. */
 export interface ChangeProps {
   readonly change: ChangeJson;
   readonly from: number;
@@ -22,13 +22,13 @@ const TAGS = {
   delete: ["deleted", "bad"],
 } as const;
 
-/** Names the kind of a change. */
+/** Shows a coloured tag: "created", "changed" or "deleted". */
 export function ChangeTag({ kind }: { readonly kind: keyof typeof TAGS }): JSX.Element {
   const [word, level] = TAGS[kind];
   return <span class={`tag ${level}`}>{word}</span>;
 }
 
-/** Names a change in a word and a key. */
+/** Shows the kind of a change as a tag, followed by the key. */
 export function ChangeLabel(
   { change: { key, before, after } }: Pick<ChangeProps, "change">,
 ): JSX.Element {
@@ -40,7 +40,10 @@ export function ChangeLabel(
   );
 }
 
-/** Shows a change. It reads the values only while it is open, since each may have a megabyte. */
+/**
+ * An expandable row for a changed key. It loads the values only while open, since each can be a
+ * megabyte.
+ */
 export function ChangeRow(props: ChangeProps & { readonly startsOpen: boolean }): JSX.Element {
   const [isOpen, setOpen] = useState(props.startsOpen);
   return (

@@ -1,4 +1,4 @@
-// The page of the history: the latest revisions on one side, a difference on the other.
+// The Changes page: the latest revisions on one side, and a diff on the other.
 
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
@@ -38,12 +38,16 @@ export function ChangesPage(): JSX.Element {
   );
 }
 
-/** Asks for a prefix and two moments. The list then begins at the later one. */
+/**
+ * The form for a prefix and two points in the history. The revision list then starts at the later
+ * one.
+ */
 function Toolbar(): JSX.Element {
   const { route } = useSession();
   const { prefix = "", key, from, revision } = route;
   const shown = nameOfPrefix(prefix);
-  // The fields keep the times that were typed, until a link leads to another view.
+  // The fields keep what the user typed until a link leads to another view; `generation` then resets
+  // them.
   const form = useRef({ href: "", askedHref: "", generation: 0 }).current;
   const href = hrefOf(route);
   if (href !== form.href && href !== form.askedHref) form.generation++;

@@ -16,7 +16,10 @@ import { Undo, UNDO_KEYS_MAX } from "./undo.tsx";
 
 const OPEN_ROWS = 3;
 
-/** Compares `from` with the revision of the view. It stands still: an undo covers what was seen. */
+/**
+ * Shows the keys that differ between `from` and the revision in the URL. It does not refresh, so that
+ * Undo reverts exactly what the user has seen.
+ */
 export function DiffCard({ from }: { readonly from: number }): JSX.Element {
   const { prefix, key, revision } = useSession().route;
   const fields = { prefix, from, revision, limit: UNDO_KEYS_MAX };
@@ -70,7 +73,8 @@ async function diffOfKey(
   key: string,
   { from, revision }: { readonly from: number; readonly revision: number | undefined },
 ): Promise<DiffAnswer> {
-  // The diff of a prefix has longer keys too. It fixes the present revision, and has its time.
+  // A diff by prefix also covers longer keys, so it serves only to pin the revision and to get its
+  // time.
   const dated = await read("diff", { prefix: key, from, revision, limit: 1 });
   const [before = 0, after = 0] = await Promise.all([from, dated.revision].map(async (revision) => {
     const page = await read("range", { prefix: key, revision, keysOnly: true, limit: 1 });

@@ -1,4 +1,4 @@
-// Forms that ask for a moment of the history: how long ago, a date and time, or a revision.
+// Form fields for a point in the store's history: a time ago, a date and time, or a revision.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -7,7 +7,7 @@ import { hasCode, read } from "../api/store.ts";
 import { useSession } from "../session.ts";
 import { Form, type FormFields } from "../ui/form.tsx";
 
-/** The first is the default. */
+/** The units of a relative time. The first is the default, unless the field offers "now". */
 const UNIT_MS: Readonly<Record<string, number>> = {
   "minutes ago": 60_000,
   "hours ago": 3_600_000,
@@ -17,7 +17,10 @@ const DATE = "date and time";
 const REVISION = "revision";
 const NOW = "now";
 
-/** Asks for a moment. It begins with `revision`, if that is given. */
+/**
+ * An input for a point in the history: a time ago, a date or a revision. `revision` is its initial
+ * value.
+ */
 export function MomentField({ label, name, revision, offersNow }: {
   readonly label: string;
   readonly name: string;
@@ -64,10 +67,16 @@ export function MomentField({ label, name, revision, offersNow }: {
   );
 }
 
-/** Resolves the {@linkcode MomentField} with a name to its revision; to undefined if it is empty. */
+/**
+ * Returns the revision that the {@linkcode MomentField} with this name denotes; undefined if it is
+ * empty.
+ */
 export type RevisionIn = (name: string) => Promise<number | undefined>;
 
-/** Shows a form with moments, and why one of them has no revision. */
+/**
+ * A form for {@linkcode MomentField}s. It resolves their times to revisions, and shows an error if
+ * that fails, or a warning if a time is older than the history.
+ */
 export function MomentForm({ onSubmit, children, ...props }: {
   readonly onSubmit: (fields: FormFields, revisionIn: RevisionIn) => Promise<void>;
   readonly class: string;
@@ -110,7 +119,7 @@ function timeOf(text: string, kind: string): RequestOf<"revisionAt"> {
   return { timeMs: Math.max(0, new Date(text).getTime() + 999) };
 }
 
-/** Returns a time as a field of type `datetime-local` takes it. */
+/** Formats a time as the value of an input of type `datetime-local`. */
 function localTime(ms: number): string {
   return new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }

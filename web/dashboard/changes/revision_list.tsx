@@ -14,7 +14,7 @@ import { ChangeLabel } from "./change_row.tsx";
 
 const limit = 50;
 
-/** Lists the revisions that changed the prefix of the view. */
+/** Lists the revisions that changed a key under the prefix in the URL. */
 export function PrefixHistory(): JSX.Element {
   const { prefix, after } = useSession().route;
   const revision = Number(after) || undefined;
@@ -22,7 +22,10 @@ export function PrefixHistory(): JSX.Element {
   return <RevisionList query={useStoreQuery(load, { key: [prefix], revision })} />;
 }
 
-/** Lists the revisions that changed one key. They come with their values, so it asks only after a change. */
+/**
+ * Lists the revisions that changed one key. The response includes every value, so the list is
+ * reloaded only when that key changes.
+ */
 export function KeyHistory({ name: key }: { readonly name: string }): JSX.Element {
   const revision = Number(useSession().route.after) || undefined;
   const latest = useStoreQuery((known?: Entry | null) => readEntry(key, undefined, { known }), {
@@ -31,7 +34,7 @@ export function KeyHistory({ name: key }: { readonly name: string }): JSX.Elemen
   const load = async () => {
     const { versions, ...page } = await read("history", { key, revision, limit });
     const revisions = versions.map(({ kv, ...dated }) => {
-      // Only whether they are 0 matters for a label.
+      // `ChangeLabel` only checks whether `before` and `after` are 0, so `before` need not be exact.
       const change = { key, before: kv?.version === 1 ? 0 : 1, after: kv?.modRevision ?? 0 };
       return { ...dated, changes: [change], count: 1 };
     });

@@ -22,17 +22,17 @@ import { UndoOffer } from "./undo_offer.tsx";
 const LISTED_KEYS = 20;
 const TARGETS = { ago: "A time", revision: "A revision" };
 
-/** The subject of a rollback. */
+/** The prefix to roll back, and the range of revisions to undo. */
 export interface RollbackProps {
   readonly prefix: string;
-  /** The revision to suggest. */
+  /** The target revision with which the form is prefilled. */
   readonly to?: number | undefined;
   /** The last revision to undo; the present one if not given. */
   readonly until?: number | undefined;
   readonly onClose: () => void;
 }
 
-/** Asks for a target, shows what would change, and then changes it. */
+/** The rollback dialog: asks for a time or revision, previews the changes, and then applies them. */
 export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Element {
   const [target, setTarget] = useState<keyof typeof TARGETS>(to === undefined ? "ago" : "revision");
   const [planned, setPlanned] = useState<{ to: number; plan: RollbackPlan } | null>(null);
@@ -138,7 +138,7 @@ function Skipped({ keys }: { readonly keys: readonly SkippedKey[] }): JSX.Elemen
   );
 }
 
-/** Lists the first items, and counts the others. */
+/** Lists the first `LISTED_KEYS` items, followed by "and N more". */
 function Sample<T extends { readonly key: string }>(
   { items, children }: {
     readonly items: readonly T[];

@@ -12,10 +12,10 @@ import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { Rollback } from "./rollback.tsx";
 
-/** The most operations of a transaction. */
+/** Maximum number of keys in an atomic undo, which is the limit of operations in a transaction. */
 export const UNDO_KEYS_MAX = 128;
 
-/** Offers to restore the keys of a difference, if the token may write them. */
+/** The Undo button of a diff. It is shown only if the user may write the changed keys. */
 export function Undo(
   { diff: { changes, count, revision }, from }: {
     readonly diff: DiffAnswer;
@@ -66,7 +66,10 @@ export function Undo(
   );
 }
 
-/** Throws if a key has a lease at a revision. If it gets one later, the transaction's comparison fails. */
+/**
+ * Throws if a key has a lease at `revision`. Attaching a lease later changes the key's `modRevision`,
+ * so the undo transaction then fails its comparison.
+ */
 async function refuseLeased(key: string, revision: number): Promise<void> {
   const entry = await readEntry(key, revision);
   if (entry === null || entry.lease === null) return;

@@ -1,9 +1,13 @@
-// Offers the undo of a change of many keys only while the history holds it.
+// Offers to undo a bulk change only while the history still has the old values.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useSession } from "../session.ts";
 
-/** Shows its children if a rollback can reach `to` from a change that ended at `until`. */
+/**
+ * Shows its children, which offer an undo, if the history is known to reach back to the revision `to`
+ * after a change that ended at the revision `until`. Otherwise it says that the undo is, or may be,
+ * impossible.
+ */
 export function UndoOffer(
   { to, until, children }: {
     readonly to: number;

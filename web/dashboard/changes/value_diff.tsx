@@ -9,19 +9,25 @@ import { counted, shortened } from "../format.ts";
 import { display, ENCODINGS, formOf } from "../keys/value.ts";
 import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
 
-/** Values that differ in more lines are shown one after the other, from their first difference. */
+/**
+ * Maximum number of changed lines for a line diff. Beyond it, everything after the first difference
+ * is shown as removed and then as added.
+ */
 const EDITS_MAX = 500;
 const CONTEXT_LINES = 10;
 const PART_LENGTH_MIN = 2_000;
 const SIGNS = { added: ["ins", "+"], removed: ["del", "−"], kept: ["span", " "] } as const;
 
-/** Shows the lines, lease and encoding that differ. Null stands for a key that does not exist. */
+/**
+ * Shows a line diff of two values, and any change of lease or encoding. Null means that the key is
+ * absent.
+ */
 export function ValueDiff(
   { name, before, after, contextLines = CONTEXT_LINES }: {
     readonly name: string;
     readonly before: Entry | null;
     readonly after: Entry | null;
-    /** The unchanged lines that are shown before and after a change. */
+    /** The number of unchanged lines to show before and after each change. */
     readonly contextLines?: number;
   },
 ): JSX.Element {

@@ -2,17 +2,23 @@
 
 import type { SampleJson } from "@raftkv/core/api";
 
-/** The bars of a chart. Together they cover the five minutes of which a node has samples. */
+/**
+ * The number of bars in a chart. Together they cover the five minutes for which a node keeps samples.
+ */
 export const BARS = 30;
 const BAR_MS = 10_000;
 
-/** The least top of a scale. Below it, the noise of a quiet cluster would look like load. */
+/**
+ * The lowest upper end of a chart's y axis. With less, the noise of an idle cluster would look like
+ * load.
+ */
 const TOP_MIN = 10;
 
 /**
  * Returns the highest value in each ten seconds, oldest first; null where there is none.
  *
- * @param atMs The time of the samples' response. Bars begin at fixed times, and so keep their height.
+ * @param options `atMs` is when the samples arrived. Bars are aligned to the clock, so a finished bar
+ * keeps its height from one poll to the next.
  */
 export function barsOf(
   samples: readonly SampleJson[],
@@ -27,7 +33,7 @@ export function barsOf(
   return bars;
 }
 
-/** Returns the top of the scale for a peak: 10, 20, 50, 100 and so on. */
+/** Returns the upper end of the y axis for the highest value `peak`: 10, 20, 50, 100 and so on. */
 export function topOf(peak: number): number {
   const power = 10 ** Math.floor(Math.log10(Math.max(peak, TOP_MIN)));
   return power * [1, 2, 5, 10].find((step) => step * power >= peak)!;

@@ -14,7 +14,7 @@ interface Sampled {
   readonly atMs: number;
 }
 
-/** Shows a chart for each figure that the node samples. */
+/** Shows bar charts of the serving node's write rate, request rate, latency and disk sync time. */
 export function Charts({ nodeId }: { readonly nodeId: string }): JSX.Element {
   // The node takes a sample every two seconds.
   const version = Math.floor(useSession().tick / 2);

@@ -7,26 +7,26 @@ import type {
   NodeStatusJson,
 } from "@raftkv/core/api";
 
-/** A member. */
+/** A cluster member's status, combined with its role in the configuration and its replication lag. */
 export interface Member extends NodeStatusJson {
   readonly isVoter: boolean;
-  /** Its role in the configuration, if the node could read that. */
+  /** The member's role in the Raft configuration; undefined if the member list could not be read. */
   readonly membership: MemberJson["role"] | undefined;
-  /** Null if it keeps up with the leader. */
+  /** How far the member is behind the leader; null if it keeps up, or if that is not known. */
   readonly lag: Lag | null;
 }
 
-/** The distance of a member from the leader. */
+/** How far a member is behind the leader. */
 export interface Lag {
-  /** The committed entries that it has not applied. */
+  /** The number of committed entries that the member has not applied. */
   readonly entries: number;
-  /** The time until it has caught up at its present pace; null if it does not gain. */
+  /** Estimated time until the member has caught up; null if its lag is not shrinking. */
   readonly remainingMs: number | null;
 }
 
-/** The cluster at one moment. */
+/** The state of the cluster according to one poll. */
 export interface Cluster {
-  /** The time of the page's monotonic clock. */
+  /** When the poll completed, as a value of `performance.now()`. */
   readonly atMs: number;
   /** The node that serves the page. */
   readonly nodeId: string;
@@ -34,7 +34,7 @@ export interface Cluster {
   readonly voters: readonly Member[];
   /** The leader of the latest term, if it responds. */
   readonly leader: Member | undefined;
-  /** The log index of the configuration, if the node could read that. */
+  /** The log index of the Raft configuration; undefined if the member list could not be read. */
   readonly configurationIndex: number | undefined;
   /** Whether a change of voters is under way. */
   readonly isJoint: boolean;
@@ -42,7 +42,7 @@ export interface Cluster {
   readonly status: ClusterStatusAnswer;
 }
 
-/** The answers of one poll. */
+/** The responses to the `status` and `members` requests of one poll. */
 export interface Poll {
   readonly status: ClusterStatusAnswer;
   readonly members: MembersAnswer | null;
@@ -54,13 +54,16 @@ export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** Whether the node reaches no majority. Another node that leads may reach voters that it does not. */
+/**
+ * Whether the serving node reaches no majority of voters. It is false if another node reports that it
+ * leads, since that node may reach voters that this one does not.
+ */
 export function lacksQuorum({ nodeId, leader, voters }: Cluster): boolean {
   const up = voters.filter(({ reachable }) => reachable);
   return up.length < quorumOf(voters.length) && (leader === undefined || leader.id === nodeId);
 }
 
-/** Returns by how much a figure of a member exceeds the leader's; 0 if one of them is unknown. */
+/** Returns a member's term or index minus the leader's, or 0 if either is unknown. */
 export function differenceOf(
   member: Member,
   leader: Member | undefined,
@@ -68,11 +71,14 @@ export function differenceOf(
 ): number {
   const [own, leaders] = [member[field], leader?.[field]];
   if (own === undefined || leaders === undefined) return 0;
-  // A follower seems ahead if it was asked a moment after its leader.
+  // A follower only appears to be ahead of its own leader if it was polled slightly later.
   return member.leaderId === leader?.id ? Math.min(0, own - leaders) : own - leaders;
 }
 
-/** Joins the answers of a poll. The previous result shows who is behind. */
+/**
+ * Combines the responses of a poll. The result of the previous poll is needed to detect lagging
+ * members.
+ */
 export function clusterOf(
   { status, members: configuration, atMs }: Poll,
   previous?: Cluster,
@@ -82,7 +88,8 @@ export function clusterOf(
 
   function lagOf({ id, appliedIndex }: NodeStatusJson): Lag | null {
     if (appliedIndex === undefined || !leader || !previous?.leader) return null;
-    // Under load every follower lacks the last entries. One that lacks those of the last poll lags.
+    // Under load every follower lacks the latest entries. It counts as lagging only if it has not
+    // applied what was already committed at the previous poll.
     const committedBefore = previous.leader.commitIndex!;
     const entries = leader.commitIndex! - appliedIndex;
     if (appliedIndex >= committedBefore || entries <= 0) return null;

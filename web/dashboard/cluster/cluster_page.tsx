@@ -1,4 +1,4 @@
-// The first page: events, nodes, store, rates and clients. One link leads to its explanation.
+// The Cluster page: events, nodes, store, rates and clients, or the view "How this cluster works".
 
 import type { JSX } from "preact";
 import { QueueNotice } from "../queues/queue_notice.tsx";

@@ -5,15 +5,18 @@ import { printable } from "@raftkv/core/api/printable";
 import { explainStepDown } from "@raftkv/core/api/step-down/internal";
 import type { Health } from "./health.ts";
 
-/** Returns the events to show. Attempts to connect fail at every start and join, and count once that lasts. */
+/**
+ * Filters out tentative `peer_down` events. Connection attempts fail briefly at every start and join,
+ * so they are worth showing only if they keep failing.
+ */
 export function withoutTentative(events: readonly EventJson[]): readonly EventJson[] {
   return events.filter((event) => event.kind !== "peer_down" || event.isTentative !== true);
 }
 
 /**
- * Returns the kind and the sentence of an event that the node `self` saw.
+ * Returns the icon name and the sentence for an event that the node `self` recorded.
  *
- * @param options `earlier` has the events before it.
+ * @param options `earlier` holds the events that precede `event`.
  */
 export function describeEvent(
   event: EventJson,
@@ -58,7 +61,7 @@ export function describeEvent(
   }
 }
 
-/** Says what the node `self` saw before the election of a term. */
+/** Describes who led before `term` and how that ended, according to the events of the node `self`. */
 export function describeSuccession(
   events: readonly EventJson[],
   { term, self }: { readonly term: number; readonly self: string },

@@ -1,4 +1,4 @@
-// The troubles of the cluster: what is wrong, since when, and what to do.
+// The health findings of the cluster: what is wrong, since when, and what to do.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -12,7 +12,7 @@ import { RecoveryDialog } from "./recovery_dialog.tsx";
 const TIME = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const DATE_AND_TIME = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
 
-/** Shows the first finding with its remedy as the main action. The others open to show theirs. */
+/** Lists the health findings. The first is shown with its remedy; the others expand to show theirs. */
 export function Findings({ findings: [first, ...others], cluster }: {
   readonly findings: readonly Finding[];
   readonly cluster: Cluster;
@@ -66,7 +66,7 @@ function Problem(
   );
 }
 
-/** Shows since when a trouble has lasted. A time of another day has its date. */
+/** Shows when a problem started. The date is included unless that was today. */
 function Since({ onset }: { readonly onset: Onset }): JSX.Element {
   const date = new Date(onset.timeMs);
   const isToday = date.toDateString() === new Date(onset.timeMs + onset.ageMs).toDateString();
@@ -74,7 +74,7 @@ function Since({ onset }: { readonly onset: Onset }): JSX.Element {
   return <time dateTime={date.toISOString()} title={date.toISOString()}>{text}</time>;
 }
 
-/** Offers the first step of a remedy, if the page can help with it. */
+/** Shows a button or link that starts the remedy of a finding, if the dashboard has one for it. */
 function Action({ finding: { kind, nodeId }, isMain, onRecover }: {
   readonly finding: Finding;
   readonly isMain: boolean;

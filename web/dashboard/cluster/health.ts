@@ -4,18 +4,21 @@ import { type Finding, findingsOf } from "@raftkv/core/api/findings";
 import { counted, duration } from "../format.ts";
 import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 
-/** A judgement of the cluster. */
+/** The overall health of the cluster, as the summary at the top of the page shows it. */
 export interface Health {
   readonly level: "good" | "warning" | "bad";
-  /** The state, the leader, and the failures that the cluster can still take. */
+  /** One sentence with the status and, if it applies, the leader and how many more nodes may fail. */
   readonly headline: string;
-  /** The findings of `raftkv health`, and those that only the page can make. The gravest is first. */
+  /**
+   * The findings of `raftkv health`, plus those that the dashboard derives itself, such as a lagging
+   * member. The most severe is first.
+   */
   readonly findings: readonly Finding[];
   /** A sentence that follows the headline. */
   readonly note?: string;
 }
 
-/** Judges a cluster. */
+/** Derives the health level, the headline and the findings from the polled state of the cluster. */
 export function healthOf(cluster: Cluster): Health {
   const { nodeId, leader, voters, status } = cluster;
   const quorum = quorumOf(voters.length);
@@ -25,7 +28,8 @@ export function healthOf(cluster: Cluster): Health {
       level: "bad",
       headline:
         `No quorum: ${nodeId} reaches ${up.length} of ${voters.length} voters, and a write needs ${quorum}.`,
-      // The others may be well. So this one node advises neither a recovery nor a removal.
+      // The other nodes may be healthy and only this one cut off, so advise neither a recovery nor a
+      // removal.
       findings: findingsOf({ ...status, leaderId: nodeId }).map((finding) =>
         finding.kind === "member"
           ? { ...finding, remedy: "Start it, or repair the network to it." }
@@ -82,7 +86,10 @@ export function healthOf(cluster: Cluster): Health {
   return { level: "good", headline: `Healthy: ${state}`, findings, note };
 }
 
-/** Returns what only successive polls, or a comparison with the leader, show of a member. */
+/**
+ * Returns a finding if a reachable member does not follow the leader or lags behind it; otherwise
+ * null.
+ */
 function lagFindingOf(
   { id, reachable, leaderId, lag }: Member,
   leader: Member | undefined,

@@ -39,7 +39,10 @@ export function LeaderCard({ cluster }: { readonly cluster: Cluster }): JSX.Elem
   );
 }
 
-/** Draws the members, and a line to each that follows the leader. The table says the same. */
+/**
+ * Draws the members in a circle, with a line from the leader to each follower. It is hidden from
+ * screen readers, because the table of nodes has the same information.
+ */
 function Ring({ cluster: { members, leader } }: { readonly cluster: Cluster }): JSX.Element {
   const placeOf = (member: Member) => {
     const angle = 2 * Math.PI * members.indexOf(member) / members.length;
@@ -65,7 +68,10 @@ function Ring({ cluster: { members, leader } }: { readonly cluster: Cluster }): 
   );
 }
 
-/** Returns the few characters that fit in a circle. A member that lost its disk has a suffix after a dot. */
+/**
+ * Shortens a member id to fit in its circle. It drops the suffix after a dot, which a member gets
+ * when it rejoins after losing its disk.
+ */
 function labelOf({ id }: Member): string {
   const [name = id] = id.split(".");
   return name.length > 4 ? `…${name.slice(-2)}` : name;

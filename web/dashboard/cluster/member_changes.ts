@@ -9,7 +9,10 @@ import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 export interface MemberChange {
   readonly verb: string;
   readonly consequence: string;
-  /** The text that the user must enter: a URL, or the member's id as a confirmation. */
+  /**
+   * The text that the user must enter: a URL, or the member's id as a confirmation. Absent if there
+   * is none.
+   */
   readonly asks?: "url" | "id";
   readonly request: (
     url: string,
@@ -23,7 +26,10 @@ export function mayChangeMembers(cluster: Cluster, rights: readonly string[]): b
     !lacksQuorum(cluster);
 }
 
-/** Returns the changes of a member, or without one the ways to add a member. */
+/**
+ * Returns the actions to offer for `member`, such as Promote or Remove. Without a member, returns the
+ * actions that add one.
+ */
 export function memberChanges(cluster: Cluster, member?: Member): MemberChange[] {
   const { leader, voters, configurationIndex: expectedIndex = 0 } = cluster;
   const change = (body: MembersBody) => ["changeMembers", { ...body, expectedIndex }] as const;

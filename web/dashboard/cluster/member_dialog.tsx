@@ -8,17 +8,20 @@ import { Choice, type FormFields } from "../ui/form.tsx";
 import type { Cluster, Member } from "./cluster.ts";
 import { memberChanges } from "./member_changes.ts";
 
-/** The subject of the dialog. */
+/** The member and the cluster state that a `MemberDialog` acts on. */
 export interface MemberSubject {
-  /** The cluster when the dialog opened. The leader refuses the change if the members differ. */
+  /**
+   * The cluster as it was when the dialog opened. The leader rejects a change of membership if the
+   * configuration has changed since.
+   */
   readonly cluster: Cluster;
   /** The member to change; none to add one. */
   readonly member?: Member;
-  /** The change that is chosen at first. */
+  /** The label of the action that is selected initially, such as "Replace". */
   readonly verb?: string;
 }
 
-/** Offers the changes of a member. */
+/** The dialog in which the user chooses and confirms a change of membership or leadership. */
 export function MemberDialog(
   { cluster, member, verb: first, onClose }: MemberSubject & { readonly onClose: () => void },
 ): JSX.Element {

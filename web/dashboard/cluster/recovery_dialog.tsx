@@ -8,7 +8,7 @@ import type { Cluster, Member } from "./cluster.ts";
 import { mayChangeMembers, memberChanges } from "./member_changes.ts";
 import { MemberDialog, type MemberSubject } from "./member_dialog.tsx";
 
-/** Shows the steps, and leads on to the replacement or removal of the member. */
+/** Lists the steps to bring back an unreachable member, with buttons to replace or remove it. */
 export function RecoveryDialog({ cluster, member, onClose }: {
   readonly cluster: Cluster;
   readonly member: Member;

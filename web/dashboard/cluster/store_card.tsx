@@ -13,7 +13,10 @@ import { Fact } from "../ui/fact.tsx";
 import { Icon } from "../ui/icon.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
 
-/** Shows the figures of the store on the node that serves the page. */
+/**
+ * Shows the store's memory, disk use, key count, revision, version and last backup on the serving
+ * node.
+ */
 export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }): JSX.Element {
   const { revision, compactRevision, permissions } = useSession().node;
   const { memory, clusterVersion, backups, nodes, nodeId } = status;
@@ -42,12 +45,15 @@ export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }):
   );
 }
 
-/** The gravity of a finding about a figure; undefined without one. */
+/** The severity of the health finding about a displayed value; undefined if there is no finding. */
 interface Judged {
   readonly level: Finding["level"] | undefined;
 }
 
-/** The quota limits what no compaction can free, so the history does not count towards it. */
+/**
+ * Shows memory use against the quota. History is left out, because compaction can free it and the
+ * quota limits only what it cannot.
+ */
 function Memory({ usedBytes, historyBytes, quotaBytes, level }: MemoryJson): JSX.Element {
   const liveBytes = usedBytes - historyBytes;
   return (
@@ -73,7 +79,10 @@ function Disk(
   );
 }
 
-/** Shows a figure with the part of its limit that it takes. Near the limit, a sign and a word say so. */
+/**
+ * Shows a value with a bar for the fraction `part` of its limit. A `level` adds "Nearly full" or
+ * "Full".
+ */
 function Gauge({ level, part, children }: Judged & {
   readonly part: number | undefined;
   readonly children: ComponentChildren;

@@ -7,11 +7,14 @@ import type { Cluster } from "./cluster.ts";
 import { Findings } from "./findings.tsx";
 import { type Health, healthOf } from "./health.ts";
 
-/** Shows the health of the cluster, or the other nodes if this one fails. */
+/**
+ * Shows the health of the cluster. If the serving node fails, shows the error and links to the other
+ * nodes.
+ */
 export function Summary({ cluster: { value, error }, isLive, isBrief }: {
   readonly cluster: Query<Cluster>;
   readonly isLive: boolean;
-  /** Whether it leaves the findings to the page of the cluster. */
+  /** Whether to show a link to the Cluster page in place of the list of findings. */
   readonly isBrief: boolean;
 }): JSX.Element {
   const health: Health | undefined = error

@@ -2,7 +2,10 @@
 
 import type { Cluster } from "./cluster.ts";
 
-/** Returns the URL at which a simulated copy of the cluster loses a node. It holds no keys. */
+/**
+ * Returns the playground URL that simulates this cluster and stops the node `stop`. It contains no
+ * keys.
+ */
 export function whatIfUrl({ members }: Cluster, stop: string): string {
   const nodes = members.map((member) => {
     const { id, role = "follower", term = 0, lastIndex = 0, commitIndex = 0 } = member;

@@ -1,4 +1,4 @@
-// The last write of the page, step by step.
+// A timing breakdown of the last write made from this dashboard.
 
 import type { JSX } from "preact";
 import { commit } from "../api/store.ts";
@@ -8,7 +8,7 @@ import { Card } from "../ui/card.tsx";
 import { useAction } from "../ui/use_action.tsx";
 import { writeSteps } from "./write_steps.ts";
 
-/** Shows where the time of the last write went, and offers one that changes no key. */
+/** Shows how long each phase of the last write took, and a button that traces an empty transaction. */
 export function WriteCard(): JSX.Element {
   const { lastCommit } = useSession();
   const { run, outcome } = useAction();

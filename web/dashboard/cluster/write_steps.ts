@@ -1,15 +1,18 @@
 // The steps of a write on one time line, from the times that the nodes measured.
 
-/** A step of a write. */
+/** One phase of a write, such as queueing or a disk sync, as a bar of the timing chart. */
 export interface WriteStep {
   readonly label: string;
-  /** The time since the request arrived. */
+  /** The start of the phase, measured from the arrival of the request. */
   readonly startMs: number;
-  /** Null for a disk that was slower than the quorum. */
+  /** Null for a disk that had not finished when the write was committed. */
   readonly durationMs: number | null;
 }
 
-/** Reads the header `Server-Timing` of the node `self`. A write that was not traced has no steps. */
+/**
+ * Parses the `Server-Timing` header from the node `self` into phases; empty if the write was not
+ * traced.
+ */
 export function writeSteps(
   timing: string,
   self: string,

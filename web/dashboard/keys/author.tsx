@@ -1,11 +1,14 @@
-// The author of a key's last change, from the audit.
+// Shows who last changed a key, according to the audit records.
 
 import type { JSX } from "preact";
 import { send } from "../api/store.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "../ui/use_query.ts";
 
-/** Names the token and address that wrote a key, if the audit has them and the token may see it. */
+/**
+ * Shows the token name and address that last wrote a key, if they are recorded and the user has the
+ * right `audit`.
+ */
 export function Author(
   { name, modRevision }: { readonly name: string; readonly modRevision: number },
 ): JSX.Element | null {

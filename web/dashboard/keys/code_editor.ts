@@ -1,35 +1,38 @@
-// The interface of the editor in web/editor/, which is built apart.
+// The interface of the editor in web/editor/, which is bundled separately.
 
 /** The language that a text is coloured and checked as. */
 export type Syntax = "json" | "yaml" | "plain";
 
-/** The first mistake in a text. */
+/** The first syntax error in the editor's text. */
 export interface Mistake {
-  /** Counted from 1. */
+  /** The line number, starting at 1. */
   readonly line: number;
   readonly message: string;
 }
 
 /** The content of an editor. */
 export interface Content {
-  /** It has no carriage return. */
+  /** The text to edit. It must not contain carriage returns. */
   readonly text: string;
   readonly syntax: Syntax;
   readonly placeholder: string;
 }
 
-/** The name of an editor, and its listeners. */
+/** The accessible label of an editor, and its callbacks. */
 export interface EditorOptions {
   readonly label: string;
   /** Called with the whole text after each change by the user. */
   readonly onInput: (text: string) => void;
-  /** Called soon after each change; with null if the text has no mistake. */
+  /** Called shortly after each change with the first syntax error, or with null if there is none. */
   readonly onChecked: (mistake: Mistake | null) => void;
 }
 
-/** An editor in a page. */
+/** A handle to a CodeMirror editor that is mounted in the page. */
 export interface CodeEditor {
-  /** Shows a content. Another text than the present one begins a new history for undo. */
+  /**
+   * Sets the text, syntax and placeholder. If the text differs from the current one, undo history is
+   * reset.
+   */
   show(content: Content): void;
   /** Takes the focus, and moves to a line if one is given. */
   focus(line?: number): void;

@@ -7,7 +7,7 @@ import type { CodeEditor, Content, EditorModule, Mistake } from "./code_editor.t
 let loaded: Promise<EditorModule> | null = null;
 let failures = 0;
 
-/** Shows a text for editing, with its first mistake. */
+/** Shows a code editor for a text, and its first syntax error above it. */
 export function CodeField({ label, takesFocus, onInput, ...content }: Content & {
   readonly label: string;
   readonly takesFocus: boolean;
@@ -24,7 +24,8 @@ export function CodeField({ label, takesFocus, onInput, ...content }: Content & 
     if (host.current === null) return;
     const onInput = (text: string) => {
       listener.current(text);
-      // CodeMirror makes many changes without this event, by which the dialog learns of them.
+      // The dialog detects edits by the `input` event, which CodeMirror does not fire for many
+      // changes.
       host.current!.dispatchEvent(new Event("input", { bubbles: true }));
     };
     setEditor(createEditor(host.current, { label, onInput, onChecked }));
@@ -66,7 +67,7 @@ export function CodeField({ label, takesFocus, onInput, ...content }: Content & 
 }
 
 function loadEditor(): Promise<EditorModule> {
-  // A browser remembers the failure of a URL.
+  // Browsers cache a failed import, so each retry needs a different URL.
   const name = failures === 0 ? "editor.js" : `editor.js?attempt=${failures}`;
   return loaded ??= import(new URL(name, import.meta.url).href).catch((error) => {
     failures++;

@@ -4,20 +4,26 @@
 import { printableJson } from "@raftkv/core/api/printable";
 import { decode, type Draft, draftOf, parseDraft, type Value, type ValueForm } from "./value.ts";
 
-/** The draft that was last opened or typed. Each conversion begins with it, so that none adds up. */
+/**
+ * The draft as it was last opened or typed. Every conversion starts from it rather than from the
+ * previous conversion, so that switching formats repeatedly does not accumulate changes.
+ */
 export interface Source {
   readonly draft: Draft;
-  /** The value that it shows; null once the user has typed. */
+  /** The stored value that the draft was made from; null for a new key, or once the user has typed. */
   readonly stored: Value | null;
 }
 
-/** Returns the draft in a form; null if that form cannot show the value. */
+/**
+ * Converts a draft to another format, such as JSON or bytes; null if that cannot represent the value.
+ */
 export function convert({ draft, stored }: Source, form: ValueForm): Draft | null {
   if (form === draft.form) return draft;
   const value = stored ?? maybeValue(draft);
   const asTyped = { text: draft.text, form, original: draft.original };
   if (value === null) return asTyped;
-  // People type JSON or hexadecimal digits first, and choose their form afterwards.
+  // Users often type JSON or hex digits first and choose the format afterwards, so keep such text as
+  // typed.
   const isEncoded = draft.form === "bytes" || (draft.form !== "text" && value.encoding === "text");
   const mayBeMeant = form !== "bytes" || maybeValue(asTyped) !== null;
   return stored === null && !isEncoded && mayBeMeant ? asTyped : draftAs(value, form);
@@ -42,7 +48,10 @@ function ifOfForm(draft: Draft, form: ValueForm): Draft | null {
   return draft.form === form ? draft : null;
 }
 
-/** Returns the value as the store would keep it, for which a JSON string is text; null if malformed. */
+/**
+ * Parses a draft into the value that the store would keep; null if it is malformed. The store keeps a
+ * JSON string as text.
+ */
 function maybeValue(draft: Draft): Value | null {
   try {
     const value = parseDraft(draft);
@@ -54,6 +63,9 @@ function maybeValue(draft: Draft): Value | null {
   }
 }
 
-/** Keys for which a value opens in its encoding, and in the notation of Deno KV. */
+/**
+ * Dummy keys for `draftOf`: with `PLAIN_KEY` it uses the value's encoding, and with `DENO_KEY` the
+ * notation of Deno KV.
+ */
 const PLAIN_KEY = "key";
 const DENO_KEY = "deno/database/'key'";

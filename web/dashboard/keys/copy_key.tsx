@@ -12,7 +12,7 @@ import { KeyField } from "./key_field.tsx";
 import { keyOfText, nameOfKey } from "./names.ts";
 import { isUnsaved } from "./unsaved.ts";
 
-/** A key as the user sees it. */
+/** The key to copy or rename, with the version of it that the user sees. */
 interface Original {
   readonly name: string;
   readonly entry: Entry;
@@ -20,7 +20,7 @@ interface Original {
 
 type Verb = "Copy" | "Rename";
 
-/** Offers what the token allows. */
+/** Shows the buttons Copy and Rename, each only if the user's permissions allow it. */
 export function CopyButtons(original: Original): JSX.Element {
   const { write } = useSession().node.permissions;
   const [open, setOpen] = useState<Original & { verb: Verb } | null>(null);
@@ -41,7 +41,7 @@ export function CopyButtons(original: Original): JSX.Element {
   );
 }
 
-/** Asks for the new name, and then opens that key. */
+/** Asks for the new name, copies or renames the key, and then opens the new key. */
 function CopyDialog({ verb, name, entry, onClose }: Original & {
   readonly verb: Verb;
   readonly onClose: () => void;
@@ -49,7 +49,7 @@ function CopyDialog({ verb, name, entry, onClose }: Original & {
   const { delimiter } = useSession().route;
   const [typed, setTyped] = useState(denoKeyOf(name) === null ? name : printKey(name));
 
-  /** The time to live that each attempt has sent, which its repeat must send too. */
+  /** The TTL that each attempt sent, by idempotency key. A retry must send the same TTL. */
   const [ttls] = useState(new Map<string, number>());
 
   function write(key: string, idempotencyKey: string): Promise<Commit> {
@@ -68,7 +68,8 @@ function CopyDialog({ verb, name, entry, onClose }: Original & {
     if (key === name) throw new Error("Nothing was written: Give the key another name");
     const done = await write(key, idempotencyKey).catch(async (error) => {
       if (!hasCode(error, "lease_not_found")) throw error;
-      // No other key may share the lease of a time to live. For a lease that has ended, this read fails.
+      // The lease behind a key's TTL cannot be shared, so give the new key the remaining time as its
+      // own TTL. If the lease has really ended, this read fails.
       const { ttl } = await send("leaseTimeToLive", { lease: entry.lease! });
       ttls.set(idempotencyKey, Math.max(Math.ceil(ttl), 1));
       return await write(key, idempotencyKey);

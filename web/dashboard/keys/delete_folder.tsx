@@ -15,7 +15,7 @@ import { useBulk } from "../ui/use_bulk.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { nameOfPrefix } from "./names.ts";
 
-/** Asks, deletes, and shows the way back. */
+/** The dialog that confirms and deletes all keys under a prefix, and then offers to undo that. */
 export function DeleteFolder(
   { prefix, onClose }: { readonly prefix: string; readonly onClose: () => void },
 ): JSX.Element {

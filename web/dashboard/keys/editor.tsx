@@ -38,7 +38,8 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
   async function save(idempotencyKey: string, fields: FormFields): Promise<Commit> {
     const key = isNew ? keyOfText(typedKey, name) : name;
     const lease = expiry === "lease" ? base?.lease ?? null : null;
-    // The notation of Deno KV does not tell all of a value's bytes.
+    // If the draft is unedited, save the stored bytes: the Deno KV notation does not represent all of
+    // them.
     const untouched = draft === source.draft ? source.stored : null;
     const value = { ...untouched ?? parseDraft(draft), lease, ttl: secondsIn(fields) };
     const done = await commit([{ key, expected: base?.modRevision ?? 0, value }], idempotencyKey);
@@ -93,7 +94,8 @@ function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: S
   const [refused, setRefused] = useState<ValueForm | null>(null);
   const forms = formsOf(databaseOf(name) !== null || draft.form === "deno");
   const wasJson = useMemo(() => holdsJson(base), [base]);
-  // The form JSON refuses such a text, but the form Text would store it.
+  // Warn if a value that was valid JSON no longer is. The format JSON rejects it, but Text would
+  // store it.
   const isBroken = useMemo(() => wasJson && draft.form === "text" && !isJson(draft.text), [
     wasJson,
     draft,

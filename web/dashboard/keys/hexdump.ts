@@ -5,7 +5,9 @@ export const LINE_BYTES = 16;
 /** The bytes in a line that fits a phone. */
 export const SHORT_LINE_BYTES = 8;
 
-/** Returns lines of an offset, bytes in hexadecimal, and those of them that are printable ASCII. */
+/**
+ * Formats a hex dump. Each line has an offset, the bytes in hexadecimal, and the same bytes as ASCII.
+ */
 export function hexdump(bytes: Uint8Array, lineBytes = LINE_BYTES): string {
   const isShort = lineBytes <= SHORT_LINE_BYTES;
   const lines: string[] = [];
@@ -23,5 +25,5 @@ export function hexdump(bytes: Uint8Array, lineBytes = LINE_BYTES): string {
   return lines.join("\n");
 }
 
-/** The columns of the first eight bytes. */
+/** The width in characters of the first eight bytes of a line, after which there is an extra space. */
 const HALF = 24;

@@ -26,9 +26,9 @@ import { ValueView } from "./value_view.tsx";
 /** The largest key and value of the HTTP API. Deno KV and etcd's API can write larger ones. */
 const [KEY_BYTES_MAX, VALUE_BYTES_MAX] = [2_048, 1_048_576];
 
-/** Shows a key, and the changes that the token allows. */
+/** Shows a key's value and metadata, with buttons for the changes that the user may make. */
 export function KeyCard({ name }: { readonly name: string }): JSX.Element {
-  // The card is a whole list away from its link, for a keyboard.
+  // Move the focus here, or a keyboard user would have to tab through the rest of the key list.
   useEffect(() => document.querySelector<HTMLElement>("#key h2")?.focus(), []);
   const sizeBytes = new TextEncoder().encode(name).length;
   if (sizeBytes <= KEY_BYTES_MAX) return <OpenKey name={name} />;
@@ -56,7 +56,7 @@ function OpenKey({ name }: { readonly name: string }): JSX.Element {
   const isChangeable = entry !== null && revision === undefined &&
     entry.bytes.length <= VALUE_BYTES_MAX;
   const mayEdit = mayWrite && isChangeable;
-  // A draft outlasts the deletion of its key.
+  // An unsaved draft can still be opened after its key was deleted.
   const hasDraft = query.value !== undefined && revision === undefined &&
     isUnsaved({ name, isNew: false });
   const controls = (

@@ -8,7 +8,7 @@ import { maybeKeyOfText } from "./names.ts";
 export function KeyField({ label, text, folder, onInput }: {
   readonly label: string;
   readonly text: string;
-  /** The folder in which it is typed. */
+  /** The open folder. It determines the database of a key that is typed in Deno KV notation. */
   readonly folder: string;
   readonly onInput: (text: string) => void;
 }): JSX.Element {

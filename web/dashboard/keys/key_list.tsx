@@ -11,10 +11,15 @@ import { Pager } from "../ui/pager.tsx";
 import { type Query, useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { KeyTable } from "./key_table.tsx";
 
-/** The keys per second that a live page may make its node read for sizes, on average. */
+/**
+ * Limits the load of refreshing folder sizes: the node scans about this many keys per second at most.
+ */
 const SCANNED_KEYS_PER_TICK = 20_000;
 
-/** Lists the folder of the view by name. The sizes of its folders follow, since they take longer. */
+/**
+ * Lists the open folder by name. The sizes of its subfolders are loaded separately, since that is
+ * slower.
+ */
 export function FolderList(): JSX.Element {
   const { prefix, after, before, revision, delimiter } = useSession().route;
   const fields = {
@@ -25,7 +30,7 @@ export function FolderList(): JSX.Element {
     delimiter,
     collapse: true,
   };
-  // Counts in the past may take all keys.
+  // Counting keys at an old revision may scan all of them, so it gets the longer timeout.
   const load = () => (revision === undefined ? read : scan)("folder", { ...fields, details: true });
   const query = useStoreQuery(load, { key: [fields], revision });
   const keys = query.value?.folders.reduce((sum, { count }) => sum + count, 0) ?? 0;
@@ -49,7 +54,7 @@ export function FolderList(): JSX.Element {
   );
 }
 
-/** Lists the largest keys and folders in the folder of the view. */
+/** Lists the largest keys and subfolders of the open folder. */
 export function LargestList(): JSX.Element {
   const { prefix, revision, delimiter } = useSession().route;
   const count = () => read("range", { prefix, countOnly: true });
@@ -76,7 +81,10 @@ export function LargestList(): JSX.Element {
   );
 }
 
-/** Lists the matches of the view's search. It reads every key, so only own writes repeat it. */
+/**
+ * Lists the search results. A search reads every key, so it is repeated only after a write from this
+ * dashboard.
+ */
 export function SearchList(): JSX.Element {
   const { route, lastCommit } = useSession();
   const { prefix, after, before, revision, search = "", match } = route;
@@ -114,7 +122,10 @@ function Total(
   return <p class="quiet">{counted(count, "key")} in all{children}</p>;
 }
 
-/** Runs a query that reads so many keys. It follows the store the less often, the more they are. */
+/**
+ * Runs a query that scans `keys` keys. The more keys, the less often it reloads after the store
+ * changes.
+ */
 function useScan<T>(
   load: () => Promise<T>,
   { key, keys }: { readonly key: readonly unknown[]; readonly keys: number },

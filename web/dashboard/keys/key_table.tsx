@@ -12,13 +12,15 @@ import { nameWithin } from "./names.ts";
 
 type Entry = FolderJson | FolderAnswer["items"][number];
 
-/** The content of a table. */
+/** The folders and keys that a `KeyTable` lists. */
 export interface TableProps extends Pick<FolderAnswer, "folders" | "items" | "earliestMs"> {
-  /** The memory of the whole folder, if the rows are to be ordered by their parts of it. */
+  /**
+   * The memory use of the whole folder. If set, rows are sorted by memory and show their share of it.
+   */
   readonly totalBytes?: number;
 }
 
-/** Shows folders and then keys, or both by their memory. */
+/** Lists folders and then keys, or both together by descending memory use if `totalBytes` is set. */
 export function KeyTable(props: TableProps): JSX.Element | null {
   const { folders, items, totalBytes } = props;
   const entries: Entry[] = [...folders, ...items];
@@ -26,7 +28,7 @@ export function KeyTable(props: TableProps): JSX.Element | null {
   if (totalBytes !== undefined) entries.sort((a, b) => b.memoryBytes! - a.memoryBytes!);
   const { prefix, after, before } = useSession().route;
   return (
-    // Another page begins at its top.
+    // The `key` recreates the element for each page of the list, which resets its scroll position.
     <div class="entries" key={JSON.stringify([prefix, after, before])}>
       <table>
         <thead>
@@ -55,7 +57,8 @@ function Row({ entry, table }: { readonly entry: Entry; readonly table: TablePro
     isKey ? { ...route, key: name } : { page: "keys", prefix: name, revision, sort, delimiter },
   );
   const bytes = totalBytes === undefined ? entry.sizeBytes : entry.memoryBytes;
-  // No request can name what is not UTF-8, as etcd's API may write.
+  // etcd's API can write keys that are not UTF-8. The dashboard cannot request those, so they get no
+  // link.
   const link = name.isWellFormed() ? { href, "aria-current": isKey && name === route.key } : null;
   return (
     <tr>
@@ -91,7 +94,10 @@ function Share({ part }: { readonly part: number }): JSX.Element {
   );
 }
 
-/** Shows the time since a write. The store has it only for as long as the history has that revision. */
+/**
+ * Shows how long ago a key was written. If that revision is compacted, its time is unknown, so the
+ * age of the history is shown as a lower bound.
+ */
 function Age(
   { timeMs, earliestMs }: {
     readonly timeMs: number | undefined;

@@ -23,7 +23,7 @@ export function KeysPage(): JSX.Element {
   const { prefix = "", key, revision } = route;
   const [isCreating, setCreating] = useState(false);
   const [isChoosingTime, setChoosingTime] = useState(false);
-  // The condition of a write reads the key.
+  // Creating a key needs read permission too, because the write is conditional.
   const writable = coveredParts(permissions.write, prefix).find((part) =>
     covers(permissions.read, part)
   );
@@ -68,7 +68,7 @@ export function KeysPage(): JSX.Element {
   );
 }
 
-/** Shows the list of the view, with the controls that choose it. */
+/** Shows the keys of the open folder or the search results, with the controls for order and search. */
 function Folder(): JSX.Element {
   const { route } = useSession();
   const { prefix, search, sort, delimiter, match } = route;
@@ -134,7 +134,7 @@ function Folder(): JSX.Element {
   );
 }
 
-/** Offers the changes of all keys in the folder. */
+/** Shows the actions on a whole folder: its history, Roll back and Delete folder. */
 function FolderActions(): JSX.Element {
   const { route: { prefix = "", revision }, node: { permissions } } = useSession();
   const [open, setOpen] = useState<"rollback" | "delete" | null>(null);

@@ -1,13 +1,16 @@
-// Gives an edited text its line ends back. The editor ends each line with a line feed alone.
+// Restores the original line endings (LF or CRLF) of an edited text, since the editor uses only LF.
 
 import { diffArrays } from "diff";
 
-/** The search for more changed lines would take seconds. They are then paired in their order. */
+/**
+ * Limit of the line diff, which would take seconds beyond it. Old and new lines are then paired in
+ * order.
+ */
 const CHANGED_LINES_MAX = 4_000;
 
 /**
- * Returns the text with the line ends of its original. A line keeps its end, also if it was changed. A
- * new line gets the end that most lines have.
+ * Returns `text` with the line endings of `original`. An existing line keeps its ending, even if it
+ * was edited. A new line gets the ending that most lines have.
  */
 export function withLineEndsOf(original: string, text: string): string {
   const ends: readonly string[] = original.match(/\r?\n/g) ?? [];

@@ -1,4 +1,4 @@
-// The names under which keys and folders are shown, and the keys that people type.
+// Converts keys and prefixes to display text, and typed text back to keys.
 
 import { printable, printableJson } from "@raftkv/core/api/printable";
 import {
@@ -12,22 +12,30 @@ import {
 } from "@raftkv/core/deno-kv";
 import { shortened } from "../format.ts";
 
-/** Keys that other protocols write may be far longer than a screen. */
+/**
+ * Maximum length of a displayed name. Keys written through other protocols can be far longer than a
+ * screen.
+ */
 const NAME_LENGTH_MAX = 300;
 
-/** Returns the whole name of a key. */
+/** Returns the display text of a full key, in Deno KV notation if it is a Deno KV key. */
 export function nameOfKey(key: string): string {
   return shortened(denoKeyOf(key) === null ? distinct(key) : printKey(key), NAME_LENGTH_MAX);
 }
 
-/** Returns the whole name of a prefix: `deno/app/["users", …]` for one of Deno KV. */
+/**
+ * Returns the display text of a full prefix, such as `deno/app/["users", …]` for a prefix of Deno KV.
+ */
 export function nameOfPrefix(prefix: string): string {
   const isOfDeno = prefix.endsWith("/") && denoKeyOf(prefix.slice(0, -1)) !== null;
   const name = isOfDeno ? `${printKey(prefix.slice(0, -1)).slice(0, -1)}, …]` : distinct(prefix);
   return shortened(name, NAME_LENGTH_MAX);
 }
 
-/** Returns the name of a key, or of a folder, in the list of a prefix. */
+/**
+ * Returns the display text of a key or subfolder in the listing of `prefix`, without the parent
+ * folder. Deno KV keys keep all their parts.
+ */
 export function nameWithin(
   prefix: string,
   key: string,
@@ -45,7 +53,10 @@ export function nameWithin(
   return database === null ? name : name.slice(name.indexOf("["));
 }
 
-/** Returns the folders on the way to a prefix, and then its rest. */
+/**
+ * Splits a prefix into breadcrumbs: one for each folder in it, and one for any text after the last
+ * folder.
+ */
 export function crumbsOf(
   prefix: string,
   delimiter?: string,
@@ -72,7 +83,7 @@ export function folderOf(key: string, delimiter?: string): string {
   return key.slice(0, end);
 }
 
-/** Returns the text with which a new key in a folder begins. */
+/** Returns the text with which the name field is prefilled for a new key in the folder `prefix`. */
 export function startOfKey(prefix: string): string {
   if (databaseOf(prefix) === null || !prefix.endsWith("/")) return prefix;
   const key = prefix.slice(0, -1);
@@ -81,9 +92,9 @@ export function startOfKey(prefix: string): string {
 }
 
 /**
- * Returns the store's key for a typed one. In a folder of Deno KV, `["users", 1]` needs no database.
+ * Converts typed text to the stored key. In a Deno KV folder, `["users", 1]` may omit the database.
  *
- * @throws {SyntaxError} if it begins like a key of Deno KV, and is none
+ * @throws {SyntaxError} if the text starts like a Deno KV key, but is not a valid one
  */
 export function keyOfText(text: string, folder = ""): string {
   const key = parseKey(text, databaseOf(folder));
@@ -91,7 +102,7 @@ export function keyOfText(text: string, folder = ""): string {
   return key === null ? text : storedKeyOf(key);
 }
 
-/** Returns the same, or null while the text is malformed. */
+/** Like `keyOfText`, but returns null if the text is malformed. */
 export function maybeKeyOfText(text: string, folder: string): string | null {
   try {
     return keyOfText(text, folder);
@@ -100,7 +111,10 @@ export function maybeKeyOfText(text: string, folder: string): string | null {
   }
 }
 
-/** Returns the store's prefix for a typed one. Text that is no key of Deno KV stands for itself. */
+/**
+ * Converts typed text to the stored prefix. Text that is not in Deno KV notation is returned
+ * unchanged.
+ */
 export function prefixOfText(text: string): string {
   try {
     const key = parseKey(text.replace(/, …]$/, "]"));
@@ -110,10 +124,16 @@ export function prefixOfText(text: string): string {
   }
 }
 
-/** Spaces at the edge of a name or in a row, and characters that look like a space or like nothing. */
+/**
+ * Matches leading, trailing and repeated spaces, and characters that are invisible or look like a
+ * space.
+ */
 const UNSEEN = /^ | $| (?= )|[^\S ]|[\u00ad\u200b\u2060]/g;
 
-/** Returns a name, as a JSON string if a page would otherwise show it like another name. */
+/**
+ * Returns a name for display. If it has invisible characters, which would make it look like another
+ * name, it becomes a JSON string with escapes.
+ */
 function distinct(name: string): string {
   if (name.search(UNSEEN) < 0) return printable(name);
   const escape = (unseen: string) => `\\u${unseen.charCodeAt(0).toString(16).padStart(4, "0")}`;

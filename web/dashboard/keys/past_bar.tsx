@@ -8,11 +8,15 @@ import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { RevisionTime } from "../ui/time.tsx";
 
-/** Asks for a time or revision, and says which one the view shows. */
+/**
+ * The bar for viewing keys in the past: asks for a time or revision, and shows which one is
+ * displayed.
+ */
 export function PastBar({ onClose }: { readonly onClose: () => void }): JSX.Element {
   const { route } = useSession();
   const { revision, prefix } = route;
-  // The button that opens the bar disappears. A link to the past keeps the focus on what it names.
+  // The button that opened this bar disappears, so focus the input. If a link to a revision opened
+  // it, leave the focus on what the link points to.
   useLayoutEffect(() => {
     if (revision === undefined) document.querySelector<HTMLElement>("#past input")?.focus();
   }, []);
@@ -43,10 +47,10 @@ export function PastBar({ onClose }: { readonly onClose: () => void }): JSX.Elem
   );
 }
 
-/** Steps through the revisions that the history has. */
+/** A slider that selects one of the revisions that are still in the history. */
 function Slider(): JSX.Element {
   const { route, node } = useSession();
-  // The position of a user who still drags.
+  // The slider's value while the user is still dragging it.
   const [pending, setPending] = useState<string | null>(null);
   useLayoutEffect(() => setPending(null), [route.revision]);
   return (

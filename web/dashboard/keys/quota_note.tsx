@@ -4,7 +4,9 @@ import type { JSX } from "preact";
 import { size } from "../format.ts";
 import { useSession } from "../session.ts";
 
-/** Shows the memory of the store, and how to free some if it is short. */
+/**
+ * Shows the store's memory use and quota, and how to free memory if it is nearly or completely full.
+ */
 export function QuotaNote(): JSX.Element | null {
   const memory = useSession().node.history?.memory;
   if (memory === undefined) return null;

@@ -1,4 +1,5 @@
-// Tells the language of a value that is stored as text.
+// Detects whether a value is JSON, YAML or plain text, for the editor's highlighting and syntax
+// check.
 
 import type { Syntax } from "./code_editor.ts";
 import { decode, type Draft, jsonErrorOf, type Value } from "./value.ts";
@@ -13,7 +14,10 @@ export function isJson(text: string): boolean {
   return jsonErrorOf(text.replace(/^\ufeff/, "")) === null;
 }
 
-/** Returns the language of a draft: by its form, its key's ending, its stored value or its first lines. */
+/**
+ * Chooses the syntax of a draft from its format, the key's file extension, whether the stored value
+ * was JSON, or its first lines.
+ */
 export function syntaxOf(
   { text, form }: Draft,
   { key, wasJson }: { readonly key: string; readonly wasJson: boolean },

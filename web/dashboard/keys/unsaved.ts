@@ -1,5 +1,5 @@
-// The state of the editor. An unsaved one outlasts its dialog, which Escape and the Back button close.
-// It stays in memory only, since a value may be a secret.
+// The state of the key editor. An unsaved draft survives when Escape or the browser's Back button
+// closes the dialog. It is kept only in memory, since a value may be a secret.
 
 import { useState } from "preact/hooks";
 import { databaseOf } from "@raftkv/core/deno-kv";
@@ -14,22 +14,24 @@ export interface Subject {
   readonly isNew: boolean;
 }
 
-/** The input of an editor. */
+/**
+ * Everything that the user has entered in the key editor, and the stored version that it is based on.
+ */
 export interface Edit {
-  /** The version that it replaces; null if the key must not exist. */
+  /** The stored version that saving replaces; null if the key must not exist. */
   readonly base: Entry | null;
   /** The name of a new key. */
   readonly typedKey: string;
   readonly source: Source;
-  /** The source in the chosen form. */
+  /** The text in the editor: `source` converted to the selected format. */
   readonly draft: Draft;
   readonly expiry?: string;
 }
 
-/** An edit, and the means to change and to end it. */
+/** The result of `useEdit`: the editor's state, and functions to update or discard it. */
 interface OpenEdit {
   readonly edit: Edit;
-  /** Whether an earlier dialog has left it. */
+  /** Whether this is an unsaved draft that was left by an earlier dialog. */
   readonly isResumed: boolean;
   readonly update: (changes: Partial<Edit>) => void;
   readonly discard: () => void;
@@ -42,12 +44,14 @@ addEventListener("beforeunload", (event) => {
   if ([...unsaved.values()].some(hasText)) event.preventDefault();
 });
 
-/** Whether an edit was neither saved nor cancelled. */
+/** Whether this key, or a new key in this folder, has a draft that was neither saved nor cancelled. */
 export function isUnsaved(subject: Subject): boolean {
   return unsaved.has(idOf(subject));
 }
 
-/** Resumes the unsaved edit of a subject, or begins one with the key as it is now. */
+/**
+ * Resumes the unsaved draft for `subject`, or starts a new one from the key's current value `latest`.
+ */
 export function useEdit(subject: Subject, latest: Entry | null): OpenEdit {
   const [id] = useState(idOf(subject));
   const [isResumed] = useState(unsaved.has(id));

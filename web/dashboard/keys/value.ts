@@ -7,10 +7,10 @@ import { denoKeyOf, parseValue, printValue } from "@raftkv/core/deno-kv";
 import { hexdump } from "./hexdump.ts";
 import { withLineEndsOf } from "./line_ends.ts";
 
-/** The names of the encodings. */
+/** The display names of the value encodings. */
 export const ENCODINGS = { text: "Text", json: "JSON", bytes: "Bytes" } as const;
 
-/** The way in which a value was written. */
+/** The encoding with which a value was stored: text, JSON or bytes. */
 export type Encoding = keyof typeof ENCODINGS;
 
 /** A value as it is stored. */
@@ -19,31 +19,34 @@ export interface Value {
   readonly encoding: Encoding;
 }
 
-/** The ways to show and type a value: an encoding, or as a program of Deno KV sees it. */
+/** A format for displaying and editing a value: one of the encodings, or Deno KV notation. */
 export type ValueForm = Encoding | "deno";
 
-/** A value as it is edited. */
+/** A value as text in the editor, with what is needed to convert it back to bytes. */
 export interface Draft {
   readonly text: string;
   readonly form: ValueForm;
-  /** Parts of the text that stand for something that a field would change or hide, and what each is. */
+  /**
+   * The escapes in `text` that replace characters which an editor would change or hide, each paired
+   * with the stored character. `parseDraft` substitutes them back.
+   */
   readonly standIns?: readonly (readonly [shown: string, stored: string])[];
-  /** The stored text, whose line ends it gets back. */
+  /** The stored text, from which `parseDraft` restores the line endings. */
   readonly original?: string | undefined;
 }
 
-/** Returns the names of the forms to offer. */
+/** Returns the formats that the user can choose from, with their labels. */
 export function formsOf(withDeno: boolean): Readonly<Partial<Record<ValueForm, string>>> {
   return withDeno ? { deno: "Deno KV", ...ENCODINGS } : ENCODINGS;
 }
 
-/** Returns the form in which the value of a key is best read. */
+/** Returns the default display format for the value of a key. */
 export function formOf(value: Value, key: string): ValueForm {
   return isOfDeno(value, key) ? "deno" : isBinary(value) ? "bytes" : value.encoding;
 }
 
 /**
- * Returns a value for reading, with escapes for characters that could mislead.
+ * Formats a value for display, with escapes for characters that could mislead.
  *
  * @param options `lengthMax` is the length after which the rest may be left out, and `lineBytes` the number
  * of bytes in a line of a hex dump.
@@ -68,10 +71,14 @@ export function display(
     : printableJson(text);
 }
 
-/** Returns the value of a key for editing. Text that a field would change or hide becomes JSON. */
+/**
+ * Converts a stored value to editable text. Text with characters that an editor would change or hide
+ * is presented as a JSON string.
+ */
 export function draftOf(value: Value, key: string): Draft {
   const { bytes, encoding } = value;
-  // A program would round the numbers of JSON that another client wrote.
+  // Use Deno KV notation for JSON only if parsing loses nothing: it could round another client's
+  // numbers.
   const isExact = encoding !== "json" ||
     JSON.stringify(JSON.parse(decode(bytes))) === decode(bytes);
   const form = isExact && isOfDeno(value, key) ? "deno" : encoding;
@@ -103,9 +110,9 @@ function draftOfJson(stored: string): Draft {
 }
 
 /**
- * Reads what the user has typed.
+ * Converts the text in the editor to the value to store.
  *
- * @throws {SyntaxError} if it is not of its form
+ * @throws {SyntaxError} if the text is not valid in the draft's format
  */
 export function parseDraft(
   { text: typed, form: encoding, standIns = [], original = "" }: Draft,
@@ -130,7 +137,9 @@ export function parseDraft(
   return { bytes: new TextEncoder().encode(text), encoding };
 }
 
-/** Returns the JSON fields of a put that stores a value. */
+/**
+ * Returns the `value` field of a put request, and `encoding` for bytes, as JSON text without braces.
+ */
 export function valueFields({ bytes, encoding }: Value): string {
   if (encoding === "bytes") return `"value":"${bytes.toBase64()}","encoding":"base64"`;
   return `"value":${encoding === "json" ? decode(bytes) : JSON.stringify(decode(bytes))}`;
@@ -181,7 +190,7 @@ function withFewestEscapes(token: string): string {
 
 /** Tab, line feed, form feed, carriage return and escape. */
 const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b];
-/** A line of a hex dump has more than this for each of its bytes. */
+/** A lower bound on the characters that a hex dump uses per byte. */
 const COLUMNS_PER_BYTE = 4;
 const COLUMNS = 60;
 const INDENT_LEVELS_MAX = 16;

@@ -8,10 +8,10 @@ import { Choice } from "../ui/form.tsx";
 import { LINE_BYTES, SHORT_LINE_BYTES } from "./hexdump.ts";
 import { display, formOf, formsOf, type ValueForm } from "./value.ts";
 
-/** A browser takes seconds to lay out megabytes of text. */
+/** Maximum number of characters of a value to display. A browser takes seconds to lay out megabytes. */
 export const SHOWN_LENGTH_MAX = 100_000;
 
-/** Shows a value. Of a long one it shows the beginning, and offers the whole as a file. */
+/** Shows a value in a selectable format. A long value is truncated, and can be downloaded in full. */
 export function ValueView(
   { name, entry }: { readonly name: string; readonly entry: Entry },
 ): JSX.Element {
@@ -42,7 +42,7 @@ export function ValueView(
   );
 }
 
-/** Returns whether the window is as narrow as a phone, which may be turned. */
+/** Returns whether the window is as narrow as a phone, and updates when it is resized or rotated. */
 function useIsNarrow(): boolean {
   const query = useMemo(() => matchMedia("(width < 44rem)"), []);
   const [isNarrow, setIsNarrow] = useState(query.matches);

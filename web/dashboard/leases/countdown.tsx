@@ -10,7 +10,10 @@ import { useQuery } from "../ui/use_query.ts";
 /** A lease, and the time of the node's wall clock at which it expires. */
 export type ExpiringLease = ResponseOf<"leaseTimeToLive"> & { readonly expiresMs: number };
 
-/** Follows a lease. It is undefined if it has ended, or the token may not read all its keys. */
+/**
+ * Loads a lease and keeps it current. Returns undefined while loading, and if the request fails, as
+ * it does when the lease has ended or the user may not read all of its keys.
+ */
 export function useLease(id: string): ExpiringLease | undefined {
   const { timeMs, idleMs } = useSession().node;
   const appliedMs = timeMs - idleMs;
@@ -37,7 +40,7 @@ export function Countdown({ lease }: { readonly lease: ExpiringLease | undefined
   );
 }
 
-/** Follows a lease, and shows its remaining time. */
+/** Loads a lease by its id, and shows its remaining time. */
 export function LeaseCountdown({ id }: { readonly id: string }): JSX.Element {
   return <Countdown lease={useLease(id)} />;
 }

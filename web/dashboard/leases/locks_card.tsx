@@ -16,7 +16,7 @@ import { useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { LeaseCountdown } from "./countdown.tsx";
 import { type Queue, QUEUE_PREFIXES, queuesOf } from "./queues.ts";
 
-/** Each row follows its lease with requests of its own. */
+/** Maximum number of locks and elections to list, since each row polls its lease separately. */
 const ROWS_MAX = 25;
 const HOLDER_LENGTH_MAX = 80;
 
@@ -83,7 +83,10 @@ function Row({ kind, name, holder, waiting }: Queue): JSX.Element {
   );
 }
 
-/** Reads until the queues that get a row are complete. */
+/**
+ * Reads the locks or elections under a prefix, page by page, until the first `ROWS_MAX` have all
+ * their keys.
+ */
 async function readQueues(prefix: string): Promise<Queue[]> {
   const keys: KeyJson[] = [];
   let cursor: string | undefined;

@@ -5,17 +5,20 @@ import type { KeyJson } from "@raftkv/core/api";
 /** The prefixes below which each lock and each election has a folder. */
 export const QUEUE_PREFIXES: readonly string[] = ["raftkv/locks/", "raftkv/elections/"];
 
-/** A lock or an election. */
+/** A lock or an election, with its current holder and the number of clients that wait for it. */
 export interface Queue {
   readonly kind: "lock" | "election";
   readonly name: string;
-  /** The oldest key. Its `createRevision` is the fencing token. */
+  /** The key of the holder, which is the oldest key. Its `createRevision` is the fencing token. */
   readonly holder: KeyJson;
-  /** The number of other keys. */
+  /** The number of clients that wait behind the holder, each with one key. */
   readonly waiting: number;
 }
 
-/** Groups keys below the prefixes into queues. Keys of another form are left out. */
+/**
+ * Groups the keys under `QUEUE_PREFIXES` by lock or election. Keys that are not in a subfolder are
+ * ignored.
+ */
 export function queuesOf(keys: readonly KeyJson[]): Queue[] {
   const folders = Map.groupBy(keys, ({ key }) => /^raftkv\/(\w+\/[^/]*)\//.exec(key)?.[1]);
   return [...folders].flatMap(([folder, queue]) => {

@@ -23,7 +23,10 @@ import { QUEUE_STORE } from "./use_queues.ts";
 
 const PAGE_MESSAGES = 20;
 
-/** Lists the failed messages, the newest first, and offers what the token may do with them. */
+/**
+ * Lists a queue's failed messages, newest first, with Retry and Discard if the user may write the
+ * queue.
+ */
 export function FailedCard({ queue }: { readonly queue: QueueState }): JSX.Element {
   const { route: { after }, node: { permissions, timeMs } } = useSession();
   const { database, failed, revision } = queue;

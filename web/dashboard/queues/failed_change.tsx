@@ -13,16 +13,16 @@ import { Dialog } from "../ui/dialog.tsx";
 import { useBulk } from "../ui/use_bulk.tsx";
 import { QUEUE_STORE } from "./use_queues.ts";
 
-/** A change of failed messages, as the user saw them. */
+/** A request to retry or discard the failed messages that the user has selected. */
 export interface FailedChange {
   readonly verb: "Retry" | "Discard";
   readonly selection: FailedSelection;
   readonly count: number;
-  /** The value of a single message. */
+  /** The message's value, for display in the dialog; set only if a single message is selected. */
   readonly value?: string;
 }
 
-/** Makes a change, and says how it ended. */
+/** Retries or discards the selected messages, and returns a summary of the result for the user. */
 export async function apply(
   { verb, selection }: FailedChange,
   options: ChangeOptions & { readonly dateMs: number },
@@ -36,7 +36,10 @@ export async function apply(
   ].filter(Boolean).join(" ");
 }
 
-/** Asks before a change. Closing the dialog stops it. */
+/**
+ * Asks for confirmation, then retries or discards failed messages. Closing the dialog aborts the
+ * work.
+ */
 export function FailedChangeDialog({ change, onResult, onClose }: {
   readonly change: FailedChange;
   readonly onResult: (result: string) => void;

@@ -7,7 +7,7 @@ import { useSession } from "../session.ts";
 import { Icon } from "../ui/icon.tsx";
 import { isStuck, useQueues } from "./use_queues.ts";
 
-/** Says how many messages have failed and how long the oldest waits, if either is a trouble. */
+/** Shows a warning if any queue has failed messages, or a ready message that has waited too long. */
 export function QueueNotice(): JSX.Element | null {
   const { timeMs } = useSession().node;
   const troubled = (useQueues().value?.states ?? [])

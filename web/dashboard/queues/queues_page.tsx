@@ -21,7 +21,8 @@ export function QueuesPage(): JSX.Element {
 
 function Queues({ queues }: { readonly queues: readonly QueueState[] }): JSX.Element {
   const { route, node: { permissions } } = useSession();
-  // The view stays with its queue when the last failed message has left it.
+  // Remember the default queue, so that the view does not switch once its last failed message is
+  // gone.
   const [usual, setUsual] = useState<string>();
   if (usual === undefined && queues.length > 0) {
     setUsual((queues.find(({ failed }) => failed > 0) ?? queues[0]!).database);

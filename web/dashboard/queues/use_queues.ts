@@ -6,10 +6,10 @@ import { read, send } from "../api/store.ts";
 import { useSession } from "../session.ts";
 import { type Query, useQuery } from "../ui/use_query.ts";
 
-/** The wait of a ready message from which the page points it out. */
+/** A queue counts as stuck once a ready message has waited this long. */
 const LONG_WAIT_MS = 300_000;
 
-/** The store of the page. */
+/** Adapts the dashboard's API requests to the interface that the queue functions need. */
 export const QUEUE_STORE: QueueStore = {
   folder: (fields) => read("folder", fields),
   listPage: ({ reverse, ...fields }) =>
@@ -22,14 +22,17 @@ export const QUEUE_STORE: QueueStore = {
   },
 };
 
-/** The queues at one time. */
+/** The result of one poll of all readable queues. */
 export interface Queues {
   readonly states: readonly QueueState[];
-  /** The time of the page's monotonic clock before which they are not read again. */
+  /** The earliest time for the next poll, as a value of `performance.now()`. */
   readonly restUntilMs: number;
 }
 
-/** Follows the queues that the token may read. Many databases take many requests, and longer pauses. */
+/**
+ * Polls the queues that the user may read. Many databases take many requests, so the pause after a
+ * poll is four times as long as that poll took.
+ */
 export function useQueues(): Query<Queues> {
   const { node: { permissions, revision, timeMs }, tick } = useSession();
   const load = async (previous?: Queues): Promise<Queues> => {

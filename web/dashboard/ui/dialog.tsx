@@ -1,4 +1,4 @@
-// The question before a change.
+// The modal dialog in which the user confirms a change.
 
 import type { ComponentChildren, JSX, TargetedKeyboardEvent } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
@@ -6,14 +6,20 @@ import type { Commit } from "../api/store.ts";
 import { Form, type FormFields } from "./form.tsx";
 import { useAction } from "./use_action.tsx";
 
-/** Shows a modal form, which closes once its change has succeeded. Without a change it only informs. */
+/**
+ * Shows a modal form that runs `change` on submit, and closes on success. Without `change`, it only
+ * displays its content.
+ */
 export function Dialog(
   { title, verb, change, staysOpen, fillsWindow, onCancel, onClose, children }: {
     readonly title: string;
     /** The text of the button that makes the change. */
     readonly verb?: string;
     readonly change?: (idempotencyKey: string, fields: FormFields) => Promise<Commit | undefined>;
-    /** Whether it stays after its change, for its owner to show the next step. */
+    /**
+     * Whether the dialog stays open after `change` succeeds, so that the parent can show the next
+     * step.
+     */
     readonly staysOpen?: boolean;
     readonly fillsWindow?: boolean;
     /** Called before `onClose` for the button that cancels, but not for Escape. */
@@ -53,8 +59,9 @@ export function Dialog(
 }
 
 /**
- * Keeps Enter in a field from submitting a dialog that holds a text of several lines. Whoever
- * indents with Tab leaves that text unawares, and means the next Enter as a line break.
+ * Keeps Enter in a single-line field from submitting a dialog that also has a multi-line editor. A
+ * user who presses Tab to indent leaves that editor without noticing, and means the next Enter as a
+ * line break.
  */
 function preventImplicitSubmission(event: TargetedKeyboardEvent<HTMLDialogElement>): void {
   if (event.key !== "Enter" || !(event.target as Element).matches("input, select")) return;

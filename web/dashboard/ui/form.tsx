@@ -6,7 +6,7 @@ import { useId } from "preact/hooks";
 /** The named fields of a form. */
 export type FormFields = Readonly<Record<string, string>>;
 
-/** Passes its fields to `onSubmit`. */
+/** A form that passes its named fields to `onSubmit`, instead of sending them to the server. */
 export function Form({ onSubmit, ...props }: {
   readonly onSubmit: (fields: FormFields) => void;
   readonly class?: string;
@@ -25,7 +25,7 @@ export function Form({ onSubmit, ...props }: {
   );
 }
 
-/** Offers one of a few options, each with its label. */
+/** A group of radio buttons. `options` maps each value to its label. */
 export function Choice<Option extends string>({ legend, options, chosen, onChoose }: {
   readonly legend: string;
   readonly options: Readonly<Partial<Record<Option, string>>>;
@@ -51,7 +51,7 @@ export function Choice<Option extends string>({ legend, options, chosen, onChoos
   );
 }
 
-/** Offers any number of options. A form has one such field, which {@linkcode checkedIn} reads. */
+/** A group of checkboxes. A form can have only one such group, which {@linkcode checkedIn} reads. */
 export function Checks({ legend, options, checked = [] }: {
   readonly legend: string;
   readonly options: readonly string[];
@@ -76,7 +76,9 @@ export function checkedIn(fields: FormFields): string[] {
     .map((name) => name.slice(CHECK.length));
 }
 
-/** Asks for a number and a unit of time. A form has one such field, which {@linkcode secondsIn} reads. */
+/**
+ * An input for a duration with its unit. A form can have only one, which {@linkcode secondsIn} reads.
+ */
 export function DurationField({ label }: { readonly label: string }): JSX.Element {
   return (
     <div class="duration">
@@ -90,13 +92,15 @@ export function DurationField({ label }: { readonly label: string }): JSX.Elemen
   );
 }
 
-/** Returns the duration in a form; undefined if it has no such field. */
+/**
+ * Returns the seconds entered in a form's {@linkcode DurationField}; undefined if the form has none.
+ */
 export function secondsIn({ amount, unit = "" }: FormFields): number | undefined {
   return amount === undefined ? undefined : Number(amount) * UNIT_SECONDS[unit]!;
 }
 
 const CHECK = "check:";
-/** The first is the default. */
+/** The seconds in each unit of a `DurationField`. The first unit is the default. */
 const UNIT_SECONDS: Readonly<Record<string, number>> = {
   minutes: 60,
   hours: 3_600,

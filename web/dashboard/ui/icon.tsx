@@ -12,10 +12,9 @@ const PATHS = {
   key: "M5 3h9l5 5v13H5zm4 9h6m-6 4h6",
 } as const;
 
-/** The name of an icon. */
 export type IconName = keyof typeof PATHS;
 
-/** Shows an icon. The text beside it must say the same. */
+/** Shows an icon. Screen readers skip it, so the text beside it must convey the same meaning. */
 export function Icon({ name }: { readonly name: IconName }): JSX.Element {
   return (
     <svg class={`icon ${name}`} viewBox="0 0 24 24" aria-hidden="true">

@@ -1,4 +1,4 @@
-// The way from a prefix that a token may not read to those that it may.
+// Shows the prefixes that a token may read, in place of content that it may not.
 
 import type { ComponentChildren } from "preact";
 import { nameOfPrefix } from "../keys/names.ts";
@@ -7,7 +7,10 @@ import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "./icon.tsx";
 
-/** Shows its children if the token may read the prefix of the view, and else the token's prefixes. */
+/**
+ * Shows its children if the user may read the prefix in the URL, and otherwise links to the readable
+ * prefixes.
+ */
 export function Readable(
   { children }: { readonly children: ComponentChildren },
 ): ComponentChildren {

@@ -8,12 +8,12 @@ import { useQuery } from "./use_query.ts";
 
 const FORMAT = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 
-/** Returns a date and time. */
+/** Formats a time in epoch milliseconds as a date and time in the browser's time zone. */
 export function timeText(ms: number): string {
   return FORMAT.format(ms);
 }
 
-/** Shows a time. Its tooltip has the distance from the present, and the time in UTC. */
+/** Shows a local time. Its tooltip says how long ago or ahead that is, and gives the time in UTC. */
 export function Time({ ms }: { readonly ms: number }): JSX.Element {
   const agoMs = useSession().node.timeMs - ms;
   const utc = new Date(ms).toISOString();

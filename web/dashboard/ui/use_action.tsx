@@ -6,15 +6,20 @@ import { KvError } from "@raftkv/client/node-connection";
 import type { Commit } from "../api/store.ts";
 import { useSession } from "../session.ts";
 
-/** A change. It gets the same key when the user repeats it after an unknown outcome. */
+/**
+ * A function that performs a change. A retry after an unknown outcome gets the same idempotency key.
+ */
 export type Change = (idempotencyKey: string) => Promise<Commit | undefined>;
 
-/** The means to run changes, one at a time. */
+/** The result of `useAction`: runs one change at a time, and displays its progress or error. */
 export interface Action {
   readonly run: (change: Change) => void;
-  /** Stops offering to repeat the last one, whose inputs are no longer shown. */
+  /**
+   * Hides "Repeat safely". Call it when the user edits the form, since a retry would send the old
+   * input.
+   */
   readonly dropRepeat: () => void;
-  /** The progress or failure of the last one. */
+  /** An element that shows the progress or the error of the last change. */
   readonly outcome: JSX.Element;
 }
 
@@ -24,12 +29,16 @@ interface Failure {
   readonly repeat: () => void;
 }
 
-/** Whether a repeat may tell more. A browser leaves even a final refusal in doubt, as it may send copies. */
+/**
+ * Whether a retry could resolve an unknown outcome. In a browser even a non-retryable rejection has
+ * an unknown outcome, because the browser may have sent the request twice; retrying that would not
+ * help.
+ */
 function isWorthRepeating({ code, retryable, outcome }: KvError): boolean {
   return outcome === "unknown" && (retryable || code === "internal");
 }
 
-/** Returns an action that calls `onDone` after each success. */
+/** Returns a runner for changes that the user requests. It calls `onDone` after each success. */
 export function useAction(onDone: () => void = () => {}): Action {
   const { onChanged } = useSession();
   const [isRunning, setRunning] = useState(false);
@@ -47,7 +56,7 @@ export function useAction(onDone: () => void = () => {}): Action {
       onChanged();
       setFailure({
         message: (error as Error).message,
-        // The refusal of a repeat says nothing about the first attempt.
+        // If a retry is rejected, the outcome of the first attempt is still unknown.
         isOutcomeUnknown: error instanceof KvError && (isRepeat || isWorthRepeating(error)),
         repeat: () => attempt(change, key, { isRepeat: true }),
       });

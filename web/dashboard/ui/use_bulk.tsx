@@ -5,7 +5,10 @@ import { useEffect, useState } from "preact/hooks";
 import type { BulkOptions } from "@raftkv/client/bulk";
 import { counted } from "../format.ts";
 
-/** Returns the options of work that stops when its component is closed, and a view of its progress. */
+/**
+ * Returns the options for a bulk operation, which abort it when the component unmounts, and an
+ * element that shows its progress, such as "12 keys deleted so far".
+ */
 export function useBulk(
   participle: string,
   noun = "key",

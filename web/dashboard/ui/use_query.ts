@@ -5,17 +5,17 @@ import { useSession } from "../session.ts";
 
 /** The state of a query. Both fields are absent during its first load. */
 export interface Query<T> {
-  /** The last result. It outlasts a failure. */
+  /** The last successful result. It is kept if a later load fails. */
   readonly value?: T | undefined;
   /** The failure of the last load. */
   readonly error?: Error;
 }
 
-/** The inputs of a query. */
+/** The values whose change makes `useQuery` load again. */
 export interface QueryInputs {
-  /** The subject of the query. With another one the old result is dropped. */
+  /** Identifies what is loaded. When it changes, the old result is dropped at once. */
   readonly key?: readonly unknown[];
-  /** With another version the old result stays until the new one arrives. */
+  /** When this changes, the query reloads, and the old result stays until the new one arrives. */
   readonly version?: unknown;
 }
 
@@ -40,7 +40,10 @@ export function useQuery<T>(
   return query;
 }
 
-/** Runs a query of the store. One without a revision follows the store, and retries failures. */
+/**
+ * Like `useQuery`, for data of the store. Without a `revision`, it reloads whenever the store
+ * changes, and retries after a failure.
+ */
 export function useStoreQuery<T>(
   load: (previous?: T) => Promise<T>,
   { key, revision }: { readonly key: readonly unknown[]; readonly revision?: number | undefined },

@@ -18,7 +18,7 @@ export function createHmac(
   return { update: (message) => ({ digest: () => hmac(sha256, key, message) }) };
 }
 
-/** Compares two arrays of one length, in a time that does not depend on their content. */
+/** Compares two arrays of equal length in constant time. */
 export function timingSafeEqual(a: Uint8Array, b: Uint8Array): boolean {
   return a.reduce((difference, byte, at) => difference | (byte ^ b[at]!), 0) === 0;
 }

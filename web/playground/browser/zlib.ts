@@ -1,4 +1,5 @@
-// The part of `node:zlib` that the store and the frames of links use, for browsers.
+// A browser replacement for `crc32` of `node:zlib`, which the store and the framing of peer messages
+// use.
 
 const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   let rest = byte;

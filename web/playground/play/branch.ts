@@ -1,4 +1,5 @@
-// One future of a scenario, with an index of the frames that the reader has seen.
+// One branch of a run's timeline, with an index of the frames that the user has seen. Acting at an
+// earlier event starts another branch.
 
 import type { NodeView } from "../record/frame.ts";
 import type { Recording } from "../run/run.ts";
@@ -8,12 +9,12 @@ export interface Period extends Pick<NodeView, "role" | "term"> {
   readonly fromMs: number;
 }
 
-/** A recording as the timeline and the list of events need it. */
+/** A recording, indexed for the timeline and the event list. */
 export class Branch {
   readonly recording: Recording;
-  /** The periods of each node. */
+  /** For each node id, the periods in which that node kept one role and term. */
   readonly lanes: Map<string, Period[]> = new Map();
-  /** The frames that have notes. */
+  /** Indexes of the frames seen so far that have notes, which the event list shows. */
   readonly notable: number[] = [];
   #lastSeen = -1;
 
@@ -21,12 +22,14 @@ export class Branch {
     this.recording = recording;
   }
 
-  /** The furthest frame that the reader has seen. Later ones would give away the answers. */
+  /** Index of the furthest frame that the user has seen. Showing later ones would spoil the quiz. */
   get lastSeen(): number {
     return this.#lastSeen;
   }
 
-  /** Indexes the frames up to one that exists. */
+  /**
+   * Marks the frames up to `index` as seen, and adds them to `lanes` and `notable`. They must exist.
+   */
   reveal(index: number): void {
     while (this.#lastSeen < index) {
       const { atMs, nodes, notes } = this.recording.frames[++this.#lastSeen]!;
@@ -40,7 +43,10 @@ export class Branch {
     }
   }
 
-  /** Returns the last frame seen that is not later than a virtual time. */
+  /**
+   * Returns the index of the last seen frame at or before the virtual time `atMs`, or 0 if there is
+   * none.
+   */
   indexAt(atMs: number): number {
     const { frames } = this.recording;
     return Math.max(

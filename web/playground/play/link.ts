@@ -1,5 +1,5 @@
-// Links to runs. The fragment of the URL names a scenario or a seed, the moves of the reader, a frame
-// and its digest. web/playground/README.md lists the fields.
+// Parses and builds playground URLs. The fragment names a scenario or a seed, the user's actions, a
+// frame and its digest. web/playground/README.md lists the fields.
 
 import { NODES_MAX } from "../run/actions.ts";
 import { FRAMES_MAX, type Move, type Recording, Run } from "../run/run.ts";
@@ -10,7 +10,7 @@ import { FIRST_LESSON, LESSONS } from "../scenarios/lessons.ts";
 import { whatIf } from "../scenarios/what_if.ts";
 import { Player } from "./player.ts";
 
-/** The fields that begin each kind of link, and those that may follow. */
+/** Maps the URL field that selects each kind of run to the other fields that this kind accepts. */
 const FIELDS = {
   seed: ["without", "storm-ms", "bug"],
   lesson: ["do"],
@@ -22,20 +22,20 @@ const FIELDS = {
 /** The longest that a step of a lesson animates. A step with more events plays faster. */
 const LESSON_STEP_MS_MAX = 10_000;
 
-/** An opened link. */
+/** The run that a playground URL describes, with its text and its player. */
 export interface Session {
   readonly kind: keyof typeof FIELDS;
   readonly fields: URLSearchParams;
   readonly story: Pick<Scenario, "title" | "intro" | "steps" | "shows">;
   readonly player: Player;
-  /** Whether the run came to another digest than the link names. */
+  /** Whether the replay produced a different digest than the one in the URL. */
   readonly hasDiverged: boolean;
 }
 
 type Opened = Pick<Session, "story"> & { readonly recording: Recording };
 
 /**
- * Runs what a fragment names, up to its frame.
+ * Simulates the run that a URL fragment describes, and positions the player at the requested frame.
  *
  * @throws {RangeError} with the reason, if the link is malformed
  */
@@ -61,7 +61,7 @@ export async function openLink(fragment: string): Promise<Session> {
   return { kind, fields, story, player, hasDiverged };
 }
 
-/** Returns the fragment that opens the present frame of a session. */
+/** Returns the URL fragment that replays a session up to its current frame. */
 export function linkTo({ fields, player }: Session): string {
   const link = new URLSearchParams(
     [...fields].filter(([name]) => !["do", "at", "digest"].includes(name)),
@@ -76,8 +76,9 @@ export function linkTo({ fields, player }: Session): string {
 }
 
 /**
- * Earlier releases call their first lesson `copies`. The name alone opens the first lesson. A link to
- * one of its events opens `log`, which is the same run.
+ * Translates `lesson=copies`, the name of the first lesson in earlier releases. Alone, it opens the
+ * first lesson. With an event, an action or a digest, it opens the lesson `log`, which is the same
+ * run.
  */
 function renameLesson(fields: URLSearchParams): void {
   if (fields.get("lesson") !== "copies") return;

@@ -1,4 +1,4 @@
-// The position of the reader in the branches of a run, and the controls that move it.
+// The playback position within the branches of a run, and the controls that change it.
 
 import { type Frame, linkOf, nodeOf } from "../record/frame.ts";
 import { FRAMES_MAX, type Recording } from "../run/run.ts";
@@ -6,22 +6,30 @@ import type { Action } from "../run/scenario.ts";
 import { Branch } from "./branch.ts";
 import { isRoutine } from "../record/wording.ts";
 
-/** Most branches that stand side by side. A further one replaces the oldest but the first. */
+/** Maximum number of timeline branches. Adding another drops the oldest, except for the original. */
 const BRANCHES_MAX = 4;
 
-/** Most frames that a search for the next notable one passes. */
+/** Maximum number of new frames that `skip` searches for the next one with notes. */
 const SKIP_FRAMES_MAX = 300;
 
-/** Dispatches `change` when the frame or a control changes, and `tick` when only the time does. */
+/**
+ * Plays a recording. Dispatches `change` when the frame or a control changes, and `tick` when only
+ * the time advances.
+ */
 export class Player extends EventTarget {
   readonly branches: Branch[];
   #branch: Branch;
   #index = 0;
   #nowMs = 0;
   #speed = 1;
-  /** Real time until virtual time goes on. */
+  /**
+   * Real milliseconds for which playback still holds the current frame before virtual time continues.
+   */
   #restMs = 0;
-  /** An action restarts playback that is `waiting`, but none that the reader has `paused`. */
+  /**
+   * `waiting` means that playback has not started or has reached the end of a step; a user action
+   * then resumes it. `paused` means that the user stopped it; it then stays stopped.
+   */
   #state: "playing" | "waiting" | "paused" = "waiting";
   /** For each step of the script, the factor by which it plays faster to fit into `stepMsMax`. */
   readonly #stepSpeeds: readonly number[];
@@ -54,7 +62,7 @@ export class Player extends EventTarget {
     return this.recording.frames[this.#index]!;
   }
 
-  /** Virtual time, from that of the frame to just before that of the next. */
+  /** The current virtual time. It lies between the time of the current frame and that of the next. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -63,12 +71,12 @@ export class Player extends EventTarget {
     return this.#state === "playing";
   }
 
-  /** Whether the reader can act at this frame. */
+  /** Whether the user can act at the current frame: not in a simulator seed, or beyond `FRAMES_MAX`. */
   get canAct(): boolean {
     return this.recording.branch !== undefined && this.#index < FRAMES_MAX;
   }
 
-  /** The factor on the pace. */
+  /** The playback speed that the user has chosen; 1 is normal. */
   get speed(): number {
     return this.#speed;
   }
@@ -78,7 +86,7 @@ export class Player extends EventTarget {
     this.#changed(this.#state);
   }
 
-  /** Plays up to the end of the next step of the script, or for good after the last. */
+  /** Plays to the end of the current step of the script. After the last step, it plays until paused. */
   play(): void {
     this.#changed("playing");
   }
@@ -111,7 +119,10 @@ export class Player extends EventTarget {
     this.#changed("paused");
   }
 
-  /** Performs an action now. A future that was seen or is scripted stays as a branch of its own. */
+  /**
+   * Performs a user action at the current time. If later frames were already seen or are scripted,
+   * they are kept, and the action starts a new branch.
+   */
   act(action: Action): void {
     if (!this.canAct) return;
     const frame = this.#index;
@@ -127,7 +138,7 @@ export class Player extends EventTarget {
     this.#changed(this.#state === "paused" ? "paused" : "playing");
   }
 
-  /** Lets real time pass. */
+  /** Advances playback by `realMs` milliseconds of real time. */
   advance(realMs: number): void {
     const start = this.#index;
     const step = this.recording.stepEnds.findIndex((end) => end > start);
@@ -174,9 +185,9 @@ const SYNCING_PACE = 0.03;
 const IDLE_PACE = 0.25;
 
 /**
- * Returns the virtual milliseconds that pass in a real one, from a frame to the next. At an even pace
- * either messages are too fast to follow or timeouts too long to wait for, so time slows down while
- * something of interest happens.
+ * Returns how many virtual milliseconds pass per real millisecond between this frame and the next. At
+ * a constant pace, messages would be too fast to follow or timeouts too long to wait for. So time
+ * slows down while messages are in flight or a disk syncs.
  */
 function paceOf(frame: Frame): number {
   let pace = frame.nodes.some(({ disk }) => disk === "syncing") ? SYNCING_PACE : IDLE_PACE;
@@ -196,7 +207,10 @@ function playingMsOf(frames: readonly Frame[]): number {
   );
 }
 
-/** Returns the real milliseconds for which time stands still at a frame: actions take no virtual time. */
+/**
+ * Returns how many real milliseconds playback holds a frame with an action or a violation. These take
+ * no virtual time, and would otherwise flash by.
+ */
 function restMsOf({ notes }: Frame): number {
   return notes.some(({ kind }) => kind === "action" || kind === "violation") ? REST_MS : 0;
 }

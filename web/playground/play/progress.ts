@@ -1,22 +1,22 @@
-// The place of the reader in the steps of a story, and the parts of the page that it has reached.
+// Computes which step of a scenario the user is at, and which parts of the page are visible there.
 
 import { ALL_PARTS, type Shown } from "../parts.ts";
 import type { Frame } from "../record/frame.ts";
 import type { Session } from "./link.ts";
 
-/** The place of the reader. */
+/** The user's position in the steps of a scenario. */
 export interface Progress {
-  /** The step whose text is on the page; -1 for the introduction of a lesson. */
+  /** Index of the step whose text is shown; -1 for the introduction of a lesson. */
   readonly at: number;
   /** Number of steps that have played to their end. */
   readonly doneCount: number;
   /** Whether playback waits before a step, or has passed the last one. */
   readonly isBetween: boolean;
-  /** The frame from which the step on the page began. */
+  /** The frame at which the step `at` began. */
   readonly start: Frame;
 }
 
-/** Returns the place of the reader. */
+/** Returns the user's position in the steps, derived from the player's current frame. */
 export function progressOf({ kind, story: { steps }, player }: Session): Progress {
   const { index, recording: { frames, stepEnds } } = player;
   const doneCount = stepEnds.filter((end) => end <= index).length;
@@ -26,7 +26,10 @@ export function progressOf({ kind, story: { steps }, player }: Session): Progres
   return { at, doneCount, isBetween, start: frames[stepEnds[at - 1] ?? 0]! };
 }
 
-/** Returns the parts that a lesson has explained so far. Any other run has all parts. */
+/**
+ * Returns the parts of the page that a lesson has explained so far. Other runs, and lessons in which
+ * the user has acted, show all parts.
+ */
 export function partsOf(session: Session): Shown {
   const { story: { shows, steps }, player } = session;
   if (shows === undefined || player.recording.moves.length > 0) return ALL_PARTS;

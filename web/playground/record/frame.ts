@@ -10,22 +10,24 @@ export interface Frame {
   readonly atMs: number;
   readonly nodes: readonly NodeView[];
   readonly flights: readonly Flight[];
-  /** The directions of links that are cut or slow. */
+  /** The network links that are cut or slow, with one item per direction. */
   readonly links: readonly LinkFault[];
   readonly requests: readonly ClientRequest[];
-  /** The event in a sentence. */
+  /** A sentence that describes the event behind this frame. */
   readonly cause: string;
-  /** Its notable effects; none for a routine event. */
+  /** Explanations of the event's notable effects; empty for a routine event. */
   readonly notes: readonly Note[];
   /** The first invariant that the run has broken so far. */
   readonly violation: string | null;
-  /** The first damage so far that a client or operator would notice. */
+  /**
+   * Describes the first failure so far that a client or operator would notice, such as a lost write.
+   */
   readonly harm: string | null;
   /** The simulator's hash of all events so far. */
   readonly digest: string;
 }
 
-/** A node. One that is down shows its disk. */
+/** The state of a node in one frame. For a node that is down, it is the state on its disk. */
 export interface NodeView {
   readonly id: string;
   readonly role: Role | "down" | "outside";
@@ -38,7 +40,7 @@ export interface NodeView {
   readonly votersOutgoing: readonly string[];
   /** Start and end of the election timeout in virtual time; null unless the node may campaign. */
   readonly timer: { readonly fromMs: number; readonly toMs: number } | null;
-  /** Null before the first write, and in a run of the simulator. */
+  /** The node's value of `x`. Null before the first write, and in the replay of a simulator seed. */
   readonly copy: Copy | null;
   /** The last entries of the log. */
   readonly entries: readonly EntryView[];
@@ -63,10 +65,10 @@ export interface Copy {
   readonly isCommitted: boolean;
 }
 
-/** A disk finishes no write, or is down to its reserved space. */
+/** An injected disk fault: `hung` finishes no write, and `full` has only its reserved space left. */
 export type DiskFault = "hung" | "full";
 
-/** An entry of a log. */
+/** A Raft log entry as the log panel displays it. */
 export interface EntryView {
   readonly index: number;
   readonly term: number;
@@ -99,7 +101,7 @@ export interface ClientRequest {
   readonly outcome: "waiting" | "ok" | "failed" | "unknown";
   /** The value written or read. */
   readonly value: number;
-  /** The entry that holds the value, once the outcome is `ok`. */
+  /** Log index of the entry that wrote the value, once the outcome is `ok`. */
   readonly index: number;
   /** The nodes whose disks held a write when it was acknowledged. */
   readonly holders: readonly string[];
@@ -107,7 +109,7 @@ export interface ClientRequest {
   readonly reason?: string;
 }
 
-/** A sentence about an event. */
+/** A sentence for the event list, optionally with the Raft rule that explains it. */
 export interface Note {
   readonly kind: "action" | "protocol" | "client" | "violation";
   readonly text: string;
@@ -119,7 +121,6 @@ export function leaderOf({ nodes }: Pick<Frame, "nodes">): NodeView | undefined 
   return nodes.filter(({ role }) => role === "leader").sort((a, b) => b.term - a.term)[0];
 }
 
-/** Returns the node with this id. */
 export function nodeOf({ nodes }: Pick<Frame, "nodes">, id: string): NodeView | undefined {
   return nodes.find((node) => node.id === id);
 }
@@ -132,7 +133,7 @@ export function linkOf(
   return links.find((link) => link.from === from && link.to === to)?.kind ?? "open";
 }
 
-/** Returns the nodes whose disks hold an entry with this label. */
+/** Returns the ids of the nodes whose disks hold an entry with this label, such as `x=2`. */
 export function holdersOf({ nodes }: Pick<Frame, "nodes">, label: string): string[] {
   return nodes.filter(({ entries, durableIndex }) =>
     entries.some((entry) => entry.label === label && entry.index <= durableIndex)

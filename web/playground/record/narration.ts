@@ -5,7 +5,7 @@ import type { RuleId } from "../rules.ts";
 import type { NodeView, Note } from "./frame.ts";
 import { entriesName, listOf } from "./wording.ts";
 
-/** The part of one node in an event. */
+/** One node's state before and after an event, and the messages that it received and sent in it. */
 export interface Cycle {
   readonly before: NodeView;
   readonly after: NodeView;
@@ -15,7 +15,7 @@ export interface Cycle {
 
 type Findings = Generator<readonly [rule: RuleId, predicate: string]>;
 
-/** Returns a sentence and a rule for each notable effect. */
+/** Returns a sentence and the Raft rule for each notable thing that a node did in an event. */
 export function narrate(cycle: Cycle): Note[] {
   const { before, after } = cycle;
   if (before.role === "down" || after.role === "down") return [];

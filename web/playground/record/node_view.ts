@@ -8,15 +8,18 @@ import type { Copy, DiskFault, EntryView, NodeView } from "./frame.ts";
 /** Number of entries that a frame keeps of each log. */
 export const ENTRIES_MAX = 24;
 
-/** The names of what a state machine holds. */
+/** Functions that turn the commands of a state machine into short labels for display. */
 export interface Labels {
-  /** Names a command in a few characters. */
+  /** Returns a label of a few characters for a command, such as `x=2`. */
   readonly labelOf: (payload: Uint8Array) => string;
-  /** Names the last command that a running node has applied. Only a register has this. */
+  /**
+   * Returns the label of the last command that a running node has applied. Absent in the replay of a
+   * simulator seed, whose state machine is not the register `x`.
+   */
   readonly appliedOf?: (node: SimulatedNode<unknown>) => string | null;
 }
 
-/** The facts about a node that it does not know itself. */
+/** The inputs of `viewOf` that cannot be read from the simulated node itself. */
 export interface ViewOptions {
   readonly before: NodeView | undefined;
   readonly nowMs: number;
@@ -24,7 +27,7 @@ export interface ViewOptions {
   readonly labels: Labels;
 }
 
-/** Returns the node as it is now. */
+/** Copies the current state of a simulated node into an immutable view. */
 export function viewOf(node: SimulatedNode<unknown>, options: ViewOptions): NodeView {
   const { id, disk, replica, lastConfiguration: configuration } = node;
   const live = replica?.inspect(ENTRIES_MAX);
@@ -95,7 +98,7 @@ function roleOf({ id, replica }: SimulatedNode<unknown>): NodeView["role"] {
 function timerOf(leftMs: number, { before, nowMs }: ViewOptions): NodeView["timer"] {
   const toMs = nowMs + leftMs;
   const timer = before?.timer;
-  // A deadline that was not reset differs by rounding alone.
+  // Keep the previous timer if the deadline differs only by a rounding error: it was not reset.
   return timer && Math.abs(timer.toMs - toMs) < 1e-6 ? timer : { fromMs: nowMs, toMs };
 }
 

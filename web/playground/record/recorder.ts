@@ -16,7 +16,7 @@ import { type Cycle, narrate } from "./narration.ts";
 import { type Labels, viewOf } from "./node_view.ts";
 import { messageNames } from "./wording.ts";
 
-/** The observations since the last frame. */
+/** What the recorder has observed since it captured the last frame. */
 class Observations {
   cause: string | null = null;
   readonly notes: Note[] = [];
@@ -25,11 +25,11 @@ class Observations {
   readonly received = new Map<string, Cycle["received"]>();
 }
 
-/** The recorder of one cluster. */
+/** Observes a simulated cluster, and turns each visible event into a frame. */
 export class Recorder {
-  /** The requests of clients, for the next frames. */
+  /** All client requests so far. Each captured frame includes this list. */
   requests: readonly ClientRequest[] = [];
-  /** The faults of disks by node, for the next frames. */
+  /** The injected disk faults by node id, which captured frames show. */
   readonly diskFaults: Map<string, DiskFault> = new Map();
   readonly #cluster: BaseCluster<unknown>;
   readonly #labels: Labels;
@@ -61,17 +61,17 @@ export class Recorder {
     return [...this.#seen.stepped].at(-1);
   }
 
-  /** Whether an invariant is broken. */
+  /** Whether the run has violated an invariant so far. */
   get isViolated(): boolean {
     return this.#violation !== null;
   }
 
-  /** Returns the packets of the messages in flight that pass a test. */
+  /** Returns the network packets of the messages in flight for which `test` returns true. */
   packetsOf(test: (flight: Flight) => boolean): Packet[] {
     return [...this.#flights].filter(([, flight]) => test(flight)).map(([packet]) => packet);
   }
 
-  /** Adds a sentence to the present event. */
+  /** Adds a note to the frame of the current event. */
   note(note: Note): void {
     this.#seen.notes.push(note);
     if (note.kind === "action") this.#seen.cause = note.text;

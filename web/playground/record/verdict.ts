@@ -1,9 +1,10 @@
-// Judges a frame: the state of the cluster in a sentence, and whether acknowledged writes are safe.
+// Summarizes a frame: the state of the cluster in a sentence, and whether acknowledged writes are
+// safe.
 
 import { type ClientRequest, type Frame, leaderOf, linkOf, type NodeView } from "./frame.ts";
 import { disksName, listOf } from "./wording.ts";
 
-/** Returns who leads, and how many more voters may fail. */
+/** Returns a sentence that says which node leads, and how many more voters may fail. */
 export function headlineOf(frame: Frame): string {
   const leader = leaderOf(frame);
   if (leader === undefined) {
@@ -25,7 +26,7 @@ export function headlineOf(frame: Frame): string {
   return `${leads}. The cluster can lose ${spare} more ${spare === 1 ? "node" : "nodes"}.`;
 }
 
-/** Returns the working voters that a node reaches beyond a majority; negative without one. */
+/** Returns how many more working voters `node` reaches than a majority needs; negative if too few. */
 function spareVoters(frame: Frame, node: NodeView): number {
   const works = ({ role, isPaused, disk }: NodeView) =>
     role !== "down" && !isPaused && disk !== "hung";
@@ -48,10 +49,13 @@ function isAcknowledged({ kind, outcome }: ClientRequest): boolean {
   return kind === "write" && outcome === "ok";
 }
 
-/** Finds two leaders of one term, or a leader that lacks an acknowledged write. */
+/**
+ * Describes a safety failure in a frame: two leaders in one term, or a leader that lacks an
+ * acknowledged write. Returns null if there is neither.
+ */
 export function harmOf(frame: Frame): string | null {
   const leader = leaderOf(frame);
-  // A leader of a term that is over may lack anything.
+  // A deposed leader may lack acknowledged writes, so only the leader of the latest term is checked.
   if (leader === undefined || frame.nodes.some(({ term }) => term > leader.term)) return null;
   const leaders = frame.nodes.filter(({ role, term }) => role === "leader" && term === leader.term);
   if (leaders.length > 1) {
@@ -65,7 +69,10 @@ export function harmOf(frame: Frame): string | null {
   return `Lost write: x=${lost.value} was acknowledged, and the leader ${leader.id} does not have it.`;
 }
 
-/** Explains why the latest acknowledged write is safe; null if none is, or a rule is broken. */
+/**
+ * Explains why the latest acknowledged write cannot be lost. Returns null if no write is
+ * acknowledged, or if the run has already gone wrong.
+ */
 export function safetyOf(frame: Frame): string | null {
   const write = latestWrite(frame.requests);
   if (write === undefined || frame.harm !== null || frame.violation !== null) return null;

@@ -1,4 +1,4 @@
-// The names of roles, messages, entries and requests.
+// Display text for roles, messages, log entries and client requests.
 
 import type { Message } from "@raftkv/core/raft";
 import type { ClientRequest, NodeView } from "./frame.ts";
@@ -15,12 +15,12 @@ export function roleName({ role }: Pick<NodeView, "role">): string {
   return role === "outside" ? "not a member" : role.replace("_", "-");
 }
 
-/** Names a range of entries. */
+/** Returns "entry 4" or "entries 4 to 6". */
 export function entriesName(first: number, last: number): string {
   return first >= last ? `entry ${last}` : `entries ${first} to ${last}`;
 }
 
-/** Names the disks of a few nodes, and counts those of more. */
+/** Returns "the disks of n1 and n2" for up to three nodes, and a count such as "5 disks" for more. */
 export function disksName(ids: readonly string[]): string {
   if (ids.length === 0) return "no disk";
   if (ids.length > 3) return `${ids.length} disks`;
@@ -67,7 +67,7 @@ export function messageNames(message: Message): readonly [label: string, name: s
   }
 }
 
-/** Names a request: "Write x=2 at n1". */
+/** Returns a title for a client request, such as "Write x=2 at n1". */
 export function requestName({ kind, node, value }: ClientRequest): string {
   return `${
     { write: `Write x=${value}`, read: "Read", "stale-read": "Stale read" }[kind]
@@ -82,7 +82,7 @@ export function outcomeName({ kind, outcome, value, holders, reason }: ClientReq
   return kind === "write" ? `acknowledged, on ${disksName(holders)}` : `returned x=${value}`;
 }
 
-/** Returns the id of a node, or its end if it is too long for a picture. */
+/** Returns a node id, shortened to its last characters if it is too long for the diagram. */
 export function shortName(id: string): string {
   return id.length > 8 ? `…${id.slice(-7)}` : id;
 }

@@ -1,4 +1,5 @@
-// The actions of readers, scripts and links. Each changes the world and returns a sentence about it.
+// The actions that users, scripts and URLs can perform, such as `kill n1`. Each changes the simulated
+// cluster and returns a sentence that describes it.
 
 import type { MembershipChange, NodeId } from "@raftkv/core/raft";
 import type { SimulatedNode } from "@raftkv/sim/cluster";
@@ -7,7 +8,7 @@ import { listOf } from "../record/wording.ts";
 import type { Action } from "./scenario.ts";
 import type { World } from "./world.ts";
 
-/** Most nodes that fit in the picture. */
+/** Maximum number of nodes; more do not fit in the diagram. */
 export const NODES_MAX = 9;
 
 /** Rates at which the clock of a node can run. */
@@ -19,7 +20,7 @@ type Node = SimulatedNode<unknown>;
 type Verb = (world: World, words: readonly string[]) => string;
 
 /**
- * Performs an action and notes it.
+ * Performs an action such as `kill n1`, and records it in the trace and in the current frame.
  *
  * @throws {RangeError} if the verb or an argument is unknown
  */
@@ -109,7 +110,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
     packet.state = "lost";
     return `The network loses a message from ${packet.from} to ${packet.to}.`;
   },
-  // add ASKED
+  // add NODE: asks NODE to add a new member
   add: onNode((world, asked) => {
     const { cluster } = world;
     if (cluster.nodes.length >= NODES_MAX) throw new RangeError(`At most ${NODES_MAX} nodes fit`);
@@ -120,7 +121,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
     changeMembers(world, asked, { add: [{ ...cluster.member(id), votes: true, replaces: null }] });
     return `An operator asks ${asked.id} to add ${id}.`;
   }),
-  // remove ASKED MEMBER
+  // remove NODE MEMBER: asks NODE to remove MEMBER
   remove: onNode((world, asked, id) => {
     changeMembers(world, asked, { remove: [nodeNamed(world, id).id] });
     return `An operator asks ${asked.id} to remove ${id}.`;

@@ -10,9 +10,9 @@ import { decodeWrite, encodeWrite, type Register } from "./register.ts";
 
 const TIMEOUT_MS = 5_000;
 
-/** Sends writes and reads. Each write has a value of its own. */
+/** The simulated clients, which write and read the register `x`. Every write uses a new value. */
 export class Clients {
-  /** The first linearizable read that missed a write acknowledged before it, in a sentence. */
+  /** Describes the first linearizable read that missed a write acknowledged before the read began. */
   harm: string | null = null;
   readonly #cluster: BaseCluster<unknown>;
   readonly #recorder: Recorder;
@@ -23,7 +23,7 @@ export class Clients {
     this.#recorder = recorder;
   }
 
-  /** Sends the next value to a node, and returns it. */
+  /** Sends a write of the next unused value to a node, and returns that value. */
   write({ id }: SimulatedNode<unknown>): number {
     const value = ++this.#lastValue;
     const finish = this.#begin({ kind: "write", node: id, value });
@@ -65,7 +65,7 @@ export class Clients {
     this.#cluster.read(node.id, { timeoutMs: TIMEOUT_MS, onEnd });
   }
 
-  /** Reads the state machine of a node, which asks no other node. */
+  /** Reads `x` directly from a node's state machine, without contacting other nodes. */
   readStale(node: SimulatedNode<unknown>): void {
     const finish = this.#begin({ kind: "stale-read", node: node.id, value: 0 });
     if (!node.isUp || node.isPaused) return finish({ outcome: "failed", reason: "no answer" });

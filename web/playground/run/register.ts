@@ -13,12 +13,12 @@ export function decodeWrite(payload: Uint8Array): number {
   return Number(new TextDecoder().decode(payload));
 }
 
-/** Names a command: "x=2". */
+/** Returns the display label of a write command, such as "x=2". */
 export function labelOfWrite(payload: Uint8Array): string {
   return `x=${decodeWrite(payload)}`;
 }
 
-/** The register. Its revision is the index of the last write. */
+/** A state machine that holds one number. Its revision is the log index of the last write. */
 export class Register implements StateMachine<null> {
   value = 0;
   revision = 0;

@@ -1,5 +1,6 @@
-// A run: the frames that follow from a scenario and the moves of the reader. Equal inputs give equal
-// frames, so a link holds only the inputs, and a move in the past plays the run again up to there.
+// A run is the sequence of frames that follows from a scenario and the user's actions. It is
+// deterministic, so a URL holds only those inputs, and an action in the past replays the run up to
+// there.
 
 import type { Frame } from "../record/frame.ts";
 import { perform } from "./actions.ts";
@@ -7,44 +8,52 @@ import { bugSwitch } from "./bug_switch.ts";
 import type { Action, Scenario, Script } from "./scenario.ts";
 import { World } from "./world.ts";
 
-/** An action of the reader. */
+/** An action of the user, and the point in the run at which it happens. */
 export interface Move {
-  /** The frame that it follows. */
+  /** Index of the frame after which the action happens. */
   readonly frame: number;
   /** Whole virtual milliseconds since that frame. */
   readonly afterMs: number;
   readonly action: Action;
 }
 
-/** Frames to play. */
+/** The frames of a run, as the player reads them. */
 export interface Recording {
   /** The frames that exist so far. */
   readonly frames: readonly Frame[];
   readonly moves: readonly Move[];
-  /** The last frame of each step of the script. */
+  /** Index of the last frame of each step of the script. */
   readonly stepEnds: readonly number[];
   /** Returns a frame, and simulates up to it if needed; undefined beyond the end. */
   frameAt(index: number): Frame | undefined;
-  /** Returns the run in which this move replaces all later ones; absent if the reader cannot act. */
+  /**
+   * Returns a new run in which `move` replaces all moves from its frame on. Absent if the user cannot
+   * act, as in a simulator seed.
+   */
   branch?(move: Move): Recording;
 }
 
-/** Length of the longest run: it bounds the memory, and the time that a move takes. */
+/**
+ * Maximum number of frames in a run. It bounds memory use, and the time to replay the run for a move.
+ */
 export const FRAMES_MAX = 30_000;
 
 /** Longest virtual time that a script waits for a condition. */
 const WAIT_MS_MAX = 2_000;
 
-/** A run of a scenario. The first move ends the script. */
+/** Simulates a scenario and records its frames. The script stops at the user's first move. */
 export class Run implements Recording {
   readonly frames: Frame[] = [];
   readonly stepEnds: number[] = [];
   readonly moves: readonly Move[];
-  /** Number of conditions that the script waited for in vain. */
+  /** Number of script conditions that did not become true within `WAIT_MS_MAX` of virtual time. */
   unmetCount = 0;
   readonly #scenario: Scenario;
   readonly #world: World;
-  /** Null during the prelude, so that every story begins with a sound cluster. */
+  /**
+   * The injected bug, if any. It is off during the prelude, so that each scenario starts with an
+   * intact cluster.
+   */
   readonly #bug: string | null = null;
 
   /** @throws {RangeError} if a move is impossible */
@@ -84,7 +93,7 @@ export class Run implements Recording {
     return this.frames.at(-1)!;
   }
 
-  /** Plays a script up to frame `limit` at most. Returns whether it came to its end. */
+  /** Runs a script, but not beyond the frame `limit`. Returns whether the script finished. */
   #play(script: Script, limit: number): boolean {
     for (const line of script) {
       if (typeof line === "string") {

@@ -13,27 +13,29 @@ export type Condition = (frame: Frame) => boolean;
 /** Actions, and conditions to wait for between them. */
 export type Script = readonly (Action | Condition)[];
 
-/** The cluster at the start. */
+/** The initial configuration and state of a scenario's cluster. */
 export interface Setup {
   readonly voters: readonly string[];
   readonly learners?: readonly string[];
-  /** The term on every disk; 0 if not given. */
+  /** The term that every node starts with; 0 if not given. */
   readonly term?: number;
   /** Whether a leader has only one entry in flight to each follower. */
   readonly isOneByOne?: boolean;
   /** Applied bytes of log after which a snapshot is due. */
   readonly snapshotLogBytesMin?: number;
-  /** Plays before the first frame. */
+  /** A script that runs unseen before the first frame, for example to elect a leader. */
   readonly prelude: Script;
 }
 
-/** A lesson, the story of a bug, or a cluster to play with. */
+/**
+ * A lesson, the demonstration of a bug, or a sandbox: an initial cluster and the steps of its script.
+ */
 export interface Scenario {
   readonly title: string;
   readonly intro: string;
   readonly setup: Setup;
   readonly steps: readonly Step[];
-  /** The name of the bug that the nodes have. */
+  /** The name of the bug to inject into the nodes, a key of `BUGS`. */
   readonly bug?: string;
   /** The parts of the page at the start; all if not given. */
   readonly shows?: readonly Part[];
@@ -41,28 +43,31 @@ export interface Scenario {
 
 /** A scenario that shows only the parts of the page that it needs. */
 export interface Lesson extends Scenario {
-  /** Its line in the menu. */
+  /** The description of the lesson in the menu. */
   readonly summary: string;
   readonly shows: readonly Part[];
 }
 
-/** A part of a scenario. Playback stops at its end. */
+/** One step of a scenario: its text and its script. Playback stops at the end of each step. */
 export interface Step {
-  /** Asked before the step plays. */
+  /** A quiz question that the user answers before the step plays. */
   readonly question?: Question;
   readonly text: string;
-  /** The state at the end of the step. It appears only then, when the picture shows it too. */
+  /**
+   * Text about the state at the end of the step. It appears only once the diagram has reached that
+   * state.
+   */
   readonly result?: string;
   readonly rule?: RuleId;
-  /** The parts that the text explains. They appear with it, and stay. */
+  /** The parts of the page that this step explains. They appear with the step, and stay visible. */
   readonly shows?: readonly Part[];
   readonly script: Script;
 }
 
-/** A guess about the next step. */
+/** A multiple-choice question about what will happen in the next step. */
 export interface Question {
   readonly text: string;
   readonly choices: readonly string[];
-  /** The right one of the choices. */
+  /** The correct item of `choices`. */
   readonly answer: string;
 }

@@ -33,7 +33,10 @@ const TIMING: RaftTiming = {
 
 const ONE_BY_ONE = { ...DEFAULT_FLOW_CONTROL, appendBytesMax: 1, inFlightMessagesMax: 1 };
 
-/** A cluster that goes on after a broken invariant, so that the harm can be seen. */
+/**
+ * The simulated cluster with its clients and recorder. It keeps running after an invariant is
+ * violated, so that the user can see the consequences.
+ */
 export class World {
   readonly cluster: BaseCluster<unknown>;
   readonly recorder: Recorder;
@@ -56,7 +59,7 @@ export class World {
         voters: all.voters.filter((id) => voters.includes(id)),
         learners: all.voters.filter((id) => learners.includes(id)),
       },
-      // With this draw a crash always loses the batch that is not synced.
+      // With this fixed random number, a crash always loses the batch that is not synced.
       createStorage: (_, parts) =>
         new ModelStorage({ ...parts, syncMs: () => SYNC_MS, random: () => 0.5 }),
       wrapChecker: (checker) => this.#reporting(checker),

@@ -15,7 +15,7 @@ function join(id: string): Script {
   ];
 }
 
-/** From one node to an election among three. */
+/** The first lesson, which leads from a single node to an election among three. */
 export const BASICS: Lesson = {
   title: "Why three machines?",
   summary: "Start here. One machine, then two, then three.",

@@ -1,19 +1,23 @@
-// The rules that the reader can take out. Each is a mutant of `tools/mutants/`, with a script that
-// does harm with the bug and none without it. No action of a script can be left out.
+// The bugs of "Take a rule out". Each is a mutant of `tools/mutants/`, with a script that causes a
+// visible failure with the bug, and none without it. Every action of a script is needed for that
+// failure.
 
 import type { RuleId } from "../rules.ts";
 import type { Condition, Scenario, Script, Setup } from "../run/scenario.ts";
 import { answered, committed, fresh, is, led, quiet } from "./conditions.ts";
 import { FIGURE_8 } from "./lessons.ts";
 
-/** A known bug and its story. */
+/** A bug that the user can inject, and the scenario that demonstrates it. */
 export interface Bug {
   /** The rule that the bug takes out, in a few words. */
   readonly title: string;
   readonly rule: RuleId;
-  /** The description of the mutant, by which the build finds it. */
+  /**
+   * The `bug` text of the mutant in `tools/mutants/`, by which the build finds the change to the
+   * source.
+   */
   readonly mutant: string;
-  /** The actions of the script in words, true with and without the bug. */
+  /** A description of the script for the user. It must be true both with and without the bug. */
   readonly story: string;
   readonly setup: Setup;
   readonly script: Script;
@@ -25,7 +29,7 @@ function servedIn(term: number): Condition {
     committed(frame) && frame.nodes.some((each) => each.role === "leader" && each.term >= term);
 }
 
-/** The bugs by their names in links. */
+/** The bugs, keyed by the name that `#bug=` takes in a URL. */
 export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
   "double-vote": {
     title: "One vote in a term",
@@ -141,7 +145,10 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
   },
 }));
 
-/** Returns the story of a bug. It ends at the harm, if there is any. */
+/**
+ * Returns the scenario that demonstrates a bug. Its script stops waiting once a visible failure
+ * occurs.
+ */
 export function storyOf(name: string, { isFixed }: { readonly isFixed: boolean }): Scenario {
   const { title, rule, mutant, story, setup, script } = BUGS.get(name)!;
   const untilHarm = script.map((line): Script[number] =>

@@ -4,7 +4,7 @@ import { type ClientRequest, holdersOf, leaderOf, nodeOf, type NodeView } from "
 import { isRoutine } from "../record/wording.ts";
 import type { Condition, Setup } from "../run/scenario.ts";
 
-/** Waits until a node passes a test. */
+/** Waits until the node `id` exists and `test` returns true for it. */
 export function node(id: string, test: (node: NodeView) => boolean): Condition {
   return (frame) => {
     const found = nodeOf(frame, id);
@@ -22,7 +22,7 @@ export function holds(id: string, value: number): Condition {
   return (frame) => holdersOf(frame, `x=${value}`).includes(id);
 }
 
-/** Waits until the request for a value has an outcome. */
+/** Waits until a client request of this kind and value has the given outcome, by default `ok`. */
 export function told(
   kind: ClientRequest["kind"],
   value: number,
@@ -32,7 +32,7 @@ export function told(
     requests.some((each) => each.kind === kind && each.value === value && each.outcome === outcome);
 }
 
-/** Waits until the latest request has ended. */
+/** Waits until the latest client request has ended, with any outcome. */
 export const answered: Condition = ({ requests }) => requests.at(-1)?.outcome !== "waiting";
 
 /** Waits until no disk syncs and only heartbeats are in flight. */
@@ -40,7 +40,7 @@ export const quiet: Condition = ({ nodes, flights }) =>
   nodes.every(({ disk }) => disk !== "syncing") &&
   flights.every(({ message }) => isRoutine(message));
 
-/** Waits until heartbeats are in flight in one direction, and no other message is. */
+/** Waits until the only messages in flight are heartbeat requests, or only heartbeat responses. */
 export function heartbeat(direction: "request" | "response"): Condition {
   return ({ flights }) =>
     flights.length > 0 && flights.every(({ message }) => message.type === `heartbeat_${direction}`);
@@ -59,12 +59,12 @@ export const converged: Condition = (frame) =>
     role === "down" || role === "outside" || appliedIndex === leaderOf(frame)?.lastIndex
   );
 
-/** Returns a new cluster of n1, n2, … */
+/** Returns the setup of a new cluster with the voters n1, n2, …, and no leader yet. */
 export function fresh(size: number): Setup {
   return { voters: Array.from({ length: size }, (_, at) => `n${at + 1}`), prelude: [] };
 }
 
-/** Returns a cluster that n1 leads, with x=1 as entry 3 on every node. */
+/** Returns the setup of a cluster that n1 leads, with x=1 as entry 3 on every node. */
 export function led(size: number): Setup {
   return { ...fresh(size), prelude: ["timeout n1", converged, "write n1", answered, converged] };
 }

@@ -18,10 +18,10 @@ import {
   told,
 } from "./conditions.ts";
 
-/** The parts of the picture that the first lesson explains, apart from the client. */
+/** The parts of the diagram that the first lesson explains, apart from the client. */
 const BASIC_PICTURE: readonly Part[] = ["pending", "roles", "votes"];
 
-/** The picture once the lesson on elections has explained the rest of it. */
+/** The parts of the diagram that are visible after the lesson on elections. */
 const PICTURE: readonly Part[] = [...BASIC_PICTURE, "terms", "entries", "heartbeats"];
 
 const PICTURE_AND_LOGS: readonly Part[] = [...PICTURE, "log", "stages"];
@@ -362,7 +362,7 @@ const STALE_READ: Lesson = {
 /** The name of the lesson that assumes no knowledge. */
 export const FIRST_LESSON = "basics";
 
-/** The lessons in their order, by their names in links. */
+/** The lessons in teaching order, keyed by the name that `#lesson=` takes in a URL. */
 export const LESSONS: ReadonlyMap<string, Lesson> = new Map([
   [FIRST_LESSON, BASICS],
   ["log", LOG],

@@ -1,5 +1,6 @@
-// The scenario that begins from the state of a live cluster. It keeps names, votes, leader, term and
-// stopped nodes. Of the logs it keeps their order by how up to date they are, which decides elections.
+// Builds a scenario from the state of a live cluster. It keeps the ids, who is a voter, the leader,
+// the term and which nodes are down. Of the logs it keeps only which is more up to date than which,
+// since that decides elections.
 
 import { NODES_MAX } from "../run/actions.ts";
 import type { Condition, Scenario, Script } from "../run/scenario.ts";
@@ -51,7 +52,10 @@ export function whatIf(json: string, stop: string | null): Scenario {
   };
 }
 
-/** Elects the leader, and withholds one more write from each rank of nodes that are behind it. */
+/**
+ * Returns the script that recreates the live cluster. It elects the leader, and cuts off the lagging
+ * nodes one by one with writes in between, so that their logs end in the same order as the real ones.
+ */
 function preludeOf(nodes: readonly LiveNode[], leader: LiveNode | undefined): Script {
   const ranked = nodes.toSorted(compareLogs);
   const writer = leader ?? ranked.findLast(({ voter }) => voter)!;
@@ -76,7 +80,7 @@ function preludeOf(nodes: readonly LiveNode[], leader: LiveNode | undefined): Sc
   ];
 }
 
-/** Waits until no node takes this one for its leader. */
+/** Waits until no node considers `id` its leader. */
 function isAbandoned(id: string | null): Condition {
   return ({ nodes }) => nodes.every(({ leaderId }) => leaderId !== id);
 }

@@ -17,7 +17,8 @@ export function App(): VNode {
   const [hasMotion, setMotion] = useState(!matchMedia("(prefers-reduced-motion: reduce)").matches);
   const state = useLink();
   const session = state.kind === "open" ? state.session : null;
-  // The wish for all controls ends with its lesson.
+  // The session in which the user chose "Show all controls". Opening another lesson resets the
+  // choice.
   const [unfolded, unfold] = useState<Session | null>(null);
   const showsAll = unfolded === session;
   const isPlain = session?.fields.get("lesson") === FIRST_LESSON && !showsAll &&

@@ -1,4 +1,4 @@
-// The words in the picture of the cluster, limited to the parts that are shown.
+// The text labels in the cluster diagram, limited to the parts that the lesson has explained.
 
 import type { Message } from "@raftkv/core/raft";
 import type { Shown } from "../parts.ts";
@@ -6,7 +6,7 @@ import type { ClientRequest, Frame, NodeView } from "../record/frame.ts";
 import { isRoutine, messageNames, roleName } from "../record/wording.ts";
 import { labelOfWrite } from "../run/register.ts";
 
-/** The words in and around a node. Each may be empty. */
+/** The text labels of a node in the diagram. Each may be empty. */
 export interface NodeCaptions {
   readonly value: string;
   readonly term: string;
@@ -15,22 +15,28 @@ export interface NodeCaptions {
   readonly activity: string;
 }
 
-/** The words of the client's latest request. */
+/** The text labels of the client's latest request in the diagram. */
 export interface RequestCaptions {
-  /** The request while the client waits, then the answer. */
+  /** The label of the arrow: the request until it succeeds, and then the response. */
   readonly message: string;
-  /** Empty once the client has an answer. */
+  /**
+   * The label above the client: "waits", "refused" or "no answer". Empty once the request has
+   * succeeded.
+   */
   readonly state: string;
 }
 
-/** Returns the role in which a node is drawn. A role that is not explained looks like a follower. */
+/**
+ * Returns the role to draw for a node. A role that the lesson has not explained yet is drawn as
+ * follower.
+ */
 export function drawnRoleOf({ role }: NodeView, shown: Shown): NodeView["role"] {
   const isExplained = role === "down" || shown.has("terms") ||
     (role === "leader" && shown.has("roles"));
   return isExplained ? role : "follower";
 }
 
-/** Returns the words of a node. */
+/** Returns the text labels of a node in the diagram. */
 export function nodeCaptions(node: NodeView, shown: Shown): NodeCaptions {
   const { copy, term } = node;
   const mark = shown.has("pending") && !copy?.isCommitted ? "?" : "";
@@ -43,7 +49,7 @@ export function nodeCaptions(node: NodeView, shown: Shown): NodeCaptions {
   };
 }
 
-/** Returns the label of a message; empty for a small arrow, and null if it is not drawn. */
+/** Returns the label of a message in the diagram: empty for an unlabelled arrow, or null to hide it. */
 export function messageCaption(message: Message, shown: Shown): string | null {
   if (isRoutine(message)) return shown.has("heartbeats") ? "" : null;
   const isExplained = shown.has("entries") ||
@@ -62,7 +68,7 @@ export function requestSince(frame: Frame, start: Frame): ClientRequest | undefi
   return isOld ? undefined : request;
 }
 
-/** Returns the words of a request. */
+/** Returns the text labels of a client request in the diagram. */
 export function requestCaptions({ kind, outcome, value }: ClientRequest): RequestCaptions {
   if (outcome === "ok") {
     return { message: kind === "write" ? `x=${value} done` : `x is ${value}`, state: "" };

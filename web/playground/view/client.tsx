@@ -5,7 +5,10 @@ import type { ClientRequest } from "../record/frame.ts";
 import { requestCaptions } from "./captions.ts";
 import { along, type Point, rotate, translate } from "./geometry.ts";
 
-/** The client. Its arrow points to a node until the answer comes back. */
+/**
+ * Draws the client. Its arrow points to the node it asked, and turns around once the request
+ * succeeds.
+ */
 export function Client({ point, request, pointOf }: {
   readonly point: Point;
   readonly request: ClientRequest | undefined;

@@ -1,4 +1,4 @@
-// The buttons with which the reader acts.
+// The buttons with which the user acts on the cluster.
 
 import type { VNode } from "preact";
 import type { Player } from "../play/player.ts";
@@ -9,7 +9,7 @@ import type { Action } from "../run/scenario.ts";
 /** The label of a button, and its action if that is possible now. */
 export type Offer = readonly [label: string, action: Action | false | undefined];
 
-/** Performs an action; disabled without one. It keeps the focus even then. */
+/** A button that performs an action. Without an action it is `aria-disabled`, so it keeps the focus. */
 export function ActionButton({ player, action, label, isPrimary }: {
   readonly player: Player;
   readonly action: Offer[1];
@@ -29,7 +29,9 @@ export function ActionButton({ player, action, label, isPrimary }: {
   );
 }
 
-/** Chooses the last word of an action. */
+/**
+ * A group of buttons that each perform `action` with one of `choices` appended, as in `disk n1 hung`.
+ */
 export function ActionChoice({ player, label, action, choices, value, unit = "" }: {
   readonly player: Player;
   readonly label: string;
@@ -57,7 +59,10 @@ export function ActionChoice({ player, label, action, choices, value, unit = "" 
   );
 }
 
-/** The actions that need no choice of a node. */
+/**
+ * The buttons below the diagram, such as "Kill the leader", which choose their target node
+ * themselves.
+ */
 export function QuickActions({ player }: { readonly player: Player }): VNode {
   const { nodes, links } = player.frame;
   const leader = leaderOf(player.frame);

@@ -3,7 +3,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 
-/** Opens when it is rendered. Escape, its button and a click beside it close it. */
+/** A modal dialog that opens when it is rendered. Escape, Close and a click outside of it close it. */
 export function Dialog({ title, onClose, children }: {
   readonly title: string;
   readonly onClose: () => void;

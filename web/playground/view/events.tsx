@@ -9,7 +9,10 @@ import { RuleLink } from "./rule.tsx";
 const EVENTS_MAX = 40;
 const ANNOUNCEMENT_MS = 1_000;
 
-/** The events up to the present frame, the latest first. The time of each leads back to it. */
+/**
+ * Lists the notable events up to the current frame, newest first. Clicking a time jumps to that
+ * event.
+ */
 export function Events({ player }: { readonly player: Player }): VNode {
   const { frames } = player.recording;
   const shown = player.branch.notable.filter((at) => at <= player.index).slice(-EVENTS_MAX);
@@ -38,7 +41,10 @@ export function Events({ player }: { readonly player: Player }): VNode {
   );
 }
 
-/** Announces each event while paused. During playback it announces the state, once a second at most. */
+/**
+ * A live region for screen readers. While paused it announces each event; during playback it
+ * announces the state of the cluster, at most once a second.
+ */
 function Announcer({ player }: { readonly player: Player }): VNode {
   const { frame, isPlaying } = player;
   const latest = useRef("");

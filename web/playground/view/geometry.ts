@@ -9,14 +9,18 @@ export interface Point {
 /** The radius of a node, with its timer. */
 export const NODE_RADIUS = 41;
 
-/** The places in a picture, and the box that holds them with their labels. */
+/**
+ * The positions of the nodes and the client in the diagram, and the SVG view box that contains them.
+ */
 export interface Layout {
   readonly points: readonly Point[];
   readonly client?: Point;
   readonly viewBox: string;
 }
 
-/** Most nodes beside which the client has a free way to each. */
+/**
+ * The client is drawn only with up to this many nodes, so that its arrow never crosses another node.
+ */
 export const NODES_BESIDE_CLIENT_MAX = 3;
 
 /** Places a client and up to three nodes. A node keeps its place when another joins. */
@@ -40,7 +44,10 @@ export function ringOf(count: number): Layout {
   return { points, viewBox: `${-half} ${-radius - 84} ${2 * half} ${height}` };
 }
 
-/** Returns the point at a share of the way between the edges of two nodes, `aside` to the right. */
+/**
+ * Returns the point at the fraction `share` of the line between the edges of two nodes, shifted
+ * `aside` units to the right of the direction of travel.
+ */
 export function along(
   [from, to]: readonly [Point, Point],
   share: number,
@@ -57,7 +64,7 @@ export function translate({ x, y }: Point): string {
   return `translate(${x.toFixed(1)} ${y.toFixed(1)})`;
 }
 
-/** Returns the SVG transform that turns the x axis along a way. */
+/** Returns the SVG rotation that points the x axis from `from` to `to`. */
 export function rotate([from, to]: readonly [Point, Point]): string {
   return `rotate(${Math.atan2(to.y - from.y, to.x - from.x) * 180 / Math.PI})`;
 }

@@ -1,4 +1,4 @@
-// The panel that tells the story of a run: its steps, its questions, and the verdict on its writes.
+// The text panel of a run: its steps, its questions, and whether an acknowledged write was lost.
 
 import type { VNode } from "preact";
 import type { Session } from "../play/link.ts";
@@ -26,7 +26,7 @@ interface Props {
   readonly onShowAll: (showsAll: boolean) => void;
 }
 
-/** The story at the present frame. */
+/** Shows the text of the scenario for the current frame. */
 export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode {
   const { kind, fields, story, player, hasDiverged } = session;
   const isScripted = story.steps.length > 0 && player.recording.moves.length === 0;

@@ -30,13 +30,16 @@ const MENUS = [{
   })),
 }];
 
-/** Whether a node serves the page. As a static folder it has no dashboard beside it. */
+/** Whether a RaftKV node serves this page. A static copy of the page has no dashboard to link to. */
 const IS_ON_NODE = location.pathname.endsWith("/playground");
 
 /** The header of the page. */
 export function Header({ session, isPlain, hasMotion, onMotion }: {
   readonly session: Session | null;
-  /** Whether it offers only the ways out of the first lesson, and the switch for motion. */
+  /**
+   * Whether to show the reduced header of the first lesson, without "Take a rule out", Help and Copy
+   * link.
+   */
   readonly isPlain: boolean;
   readonly hasMotion: boolean;
   readonly onMotion: (hasMotion: boolean) => void;

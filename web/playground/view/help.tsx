@@ -1,4 +1,4 @@
-// The key to the picture, the words and the keyboard.
+// The help dialog, which explains the diagram, the terminology and the keyboard shortcuts.
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";

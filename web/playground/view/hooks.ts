@@ -5,7 +5,7 @@ import { linkTo, type Session } from "../play/link.ts";
 import type { Player } from "../play/player.ts";
 import type { RuleBook } from "../rules.ts";
 
-/** Renders the component again on each event of a type. */
+/** Re-renders the calling component whenever the player dispatches an event of this type. */
 export function usePlayerEvent(player: Player, type: "change" | "tick"): void {
   const [, render] = useReducer((count: number, _: Event) => count + 1, 0);
   useLayoutEffect(() => {
@@ -20,7 +20,7 @@ export function usePlayback(player: Player): void {
     if (!player.isPlaying) return;
     let lastMs: number | undefined;
     let request = requestAnimationFrame(function draw(nowMs) {
-      // The bound keeps a page that was hidden from leaping ahead.
+      // The limit of 100 ms keeps playback from jumping ahead after the tab was hidden.
       player.advance(Math.min(nowMs - (lastMs ?? nowMs), 100));
       lastMs = nowMs;
       request = requestAnimationFrame(draw);
@@ -29,7 +29,9 @@ export function usePlayback(player: Player): void {
   }, [player, player.isPlaying]);
 }
 
-/** Steps with the arrow keys, and plays or pauses with the space bar, while it is enabled. */
+/**
+ * Installs the playback shortcuts while `isEnabled`: the arrow keys step, and Space plays or pauses.
+ */
 export function useKeyboard(player: Player, isEnabled: boolean): void {
   useLayoutEffect(() => {
     if (!isEnabled) return;
@@ -72,7 +74,7 @@ function isForBrowser({ altKey, ctrlKey, metaKey, target }: KeyboardEvent): bool
     (target as Element).closest("dialog, select, .scrolls:focus-visible") !== null;
 }
 
-/** Keeps the link to the run in the address bar, after each move and pause. */
+/** Updates the URL in the address bar after each user action or pause, so that it replays the run. */
 export function useAddressBar(session: Session): void {
   const { isPlaying, index, recording } = session.player;
   useLayoutEffect(() => {
@@ -86,7 +88,10 @@ export function useAddressBar(session: Session): void {
   }, [recording, isPlaying || index]);
 }
 
-/** Loads the rule book. */
+/**
+ * Fetches `rules.json`, which holds the text and code of the cited Raft rules, and the diffs of the
+ * bugs.
+ */
 export function useRuleBook(): RuleBook | "loading" | "failed" {
   const [book, setBook] = useState<RuleBook | "loading" | "failed">("loading");
   useEffect(() => {

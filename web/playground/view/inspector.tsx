@@ -1,4 +1,4 @@
-// The details of one node or of the messages in flight, and the faults that can befall them.
+// The panel with the state of one node or the messages in flight, and the buttons that inject faults.
 
 import type { VNode } from "preact";
 import { describeMessage } from "@raftkv/sim/cluster";
@@ -8,7 +8,7 @@ import { roleName } from "../record/wording.ts";
 import { CLOCK_RATES } from "../run/actions.ts";
 import { ActionButton, ActionChoice, type Offer } from "./controls.tsx";
 
-/** Shows a node, or the messages if there is none. */
+/** Shows the state and actions of the selected node, or the messages in flight if none is selected. */
 export function Inspector({ player, node, onSelect }: {
   readonly player: Player;
   readonly node: NodeView | undefined;

@@ -12,7 +12,7 @@ const STAGES = { memory: "in memory", disk: "on disk", committed: "committed", a
 const COLUMNS_MIN = 6;
 const REQUESTS_MAX = 3;
 
-/** A row for each node, and a column for each of the last indexes. */
+/** Shows the Raft logs as a table, with a row for each node and a column for each recent log index. */
 export function Logs({ frame, shown }: { readonly frame: Frame; readonly shown: Shown }): VNode {
   const last = Math.max(COLUMNS_MIN, ...frame.nodes.map(({ lastIndex }) => lastIndex));
   const first = Math.max(1, last - ENTRIES_MAX + 1);

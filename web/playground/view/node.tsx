@@ -8,7 +8,7 @@ import { drawnRoleOf, nodeCaptions } from "./captions.ts";
 import { NODE_RADIUS, type Point, translate } from "./geometry.ts";
 import { termClass } from "./term_class.ts";
 
-/** A node. It is a button only beside the panel that shows the selected one. */
+/** Draws a node in the diagram. It is clickable only while the panel with a node's details is shown. */
 export function Node({ node, shown, point, isTop, nowMs, isSelected, onSelect }: {
   readonly node: NodeView;
   readonly shown: Shown;

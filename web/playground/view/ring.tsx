@@ -25,14 +25,19 @@ type LinkState = ReturnType<typeof linkOf>;
 interface Props {
   readonly player: Player;
   readonly shown: Shown;
-  /** A request that had ended by this frame is not drawn. */
+  /**
+   * The frame at which the current step began. A client request that had ended by then is not drawn.
+   */
   readonly start: Frame;
   readonly hasMotion: boolean;
   readonly selected: NodeView | undefined;
   readonly onSelect: (id: string | null) => void;
 }
 
-/** The cluster at the player's time. Without motion, messages stand halfway. */
+/**
+ * Draws the cluster at the current playback time. With motion off, messages stand still about
+ * halfway.
+ */
 export function Ring({ player, shown, start, hasMotion, selected, onSelect }: Props): VNode {
   usePlayerEvent(player, "tick");
   const { frame } = player;
@@ -97,7 +102,10 @@ export function Ring({ player, shown, start, hasMotion, selected, onSelect }: Pr
   );
 }
 
-/** Draws one direction of a link: half of one line if both are alike, else an arrow of its own. */
+/**
+ * Draws one direction of a network link: as half of a shared line if both directions have the same
+ * state, and otherwise as a separate arrow.
+ */
 function Link(
   { way, state, back }: { readonly way: Way; readonly state: LinkState; readonly back: LinkState },
 ): VNode {

@@ -6,7 +6,7 @@ import type { RuleId } from "../rules.ts";
 import { Dialog } from "./dialog.tsx";
 import { useRuleBook } from "./hooks.ts";
 
-/** Opens the dialog of a rule. */
+/** Provides the function that opens the dialog for a Raft rule. */
 export const ShowRule: Context<(id: RuleId) => void> = createContext((_) => {});
 
 const UNLOADED = {
@@ -26,7 +26,9 @@ export function RuleLink(
   );
 }
 
-/** A rule, its source and the function that keeps it. */
+/**
+ * The dialog with a Raft rule, the reference that it comes from, and the function that implements it.
+ */
 export function RuleDialog(
   { id, onClose }: { readonly id: RuleId; readonly onClose: () => void },
 ): VNode {
@@ -51,7 +53,7 @@ export function RuleDialog(
   );
 }
 
-/** The lines that a bug removes and adds. */
+/** Shows a bug as a diff of the source. */
 export function BugPatch({ name }: { readonly name: string }): VNode {
   const book = useRuleBook();
   if (typeof book === "string") return <p>{UNLOADED[book]}</p>;

@@ -12,13 +12,16 @@ import { RuleLink } from "./rule.tsx";
 /** Selects Start, Next, Skip ahead or the link to the next lesson. */
 const FORWARD_BUTTON = ".primary, .skip";
 
-/** The steps of a story that the reader has not taken over. */
+/**
+ * Shows the current step of a scenario and its buttons, as long as the user has not acted on the
+ * cluster.
+ */
 export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
   readonly session: Session;
   readonly hasMotion: boolean;
   /** Whether Left and Right move between steps. Once the timeline is shown, they move between events. */
   readonly hasArrowKeys: boolean;
-  /** Takes the place of Next after the last step. */
+  /** The link that replaces the Next button after the last step. */
   readonly onward: ComponentChildren;
 }): VNode {
   const { kind, story: { intro, steps }, player } = session;

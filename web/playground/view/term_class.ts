@@ -1,4 +1,4 @@
-// The colours of terms. They repeat, so a number stands beside each.
+// Each Raft term has a colour. The colours repeat after five terms, so the number is shown too.
 
 /** Returns the class that sets the colour of a term. */
 export function termClass(term: number): string {

@@ -8,7 +8,7 @@ import { headlineOf } from "../record/verdict.ts";
 import { roleName } from "../record/wording.ts";
 import { termClass } from "./term_class.ts";
 
-/** The scale grows in steps of this length, so that the picture seldom shifts. */
+/** The time axis grows in steps of this length, so that the timeline is seldom rescaled. */
 const SCALE_STEP_MS = 250;
 
 interface Scale {
@@ -16,7 +16,7 @@ interface Scale {
   readonly lengthMs: number;
 }
 
-/** The lanes of each branch, under a slider that moves through time. */
+/** Shows each branch with one row of roles per node, overlaid by a slider that seeks in time. */
 export function Timeline({ player }: { readonly player: Player }): VNode {
   const { branches } = player;
   const startMs = player.recording.frames[0]!.atMs;
@@ -58,7 +58,7 @@ export function Timeline({ player }: { readonly player: Player }): VNode {
   );
 }
 
-/** Returns the last move of a branch and the state in which it ends. */
+/** Describes the user's last action in a branch, and the state at the last frame seen. */
 function summaryOf({ recording: { frames, moves }, lastSeen }: Branch): string {
   const move = moves.at(-1);
   const end = frames[lastSeen]!;
