@@ -1,6 +1,6 @@
 // The time from opening the dashboard to its first picture, over large stores.
 
-import { grouped } from "../../web/dashboard/format.ts";
+import { formatInteger } from "../../web/dashboard/format.ts";
 import { fill } from "../web/dashboard/scene.ts";
 import { BrowserPage } from "../process/browser_page.ts";
 import { Cluster } from "../support/harness/processes/cluster.ts";
@@ -8,7 +8,7 @@ import { needs } from "../support/needs.ts";
 
 for (const keys of [100_000, 1_000_000]) {
   Deno.test(
-    `[system] the dashboard's views load on a store with ${grouped(keys)} keys`,
+    `[system] the dashboard's views load on a store with ${formatInteger(keys)} keys`,
     needs("chromium"),
     async () => {
       await using cluster = await Cluster.start();
@@ -32,7 +32,7 @@ for (const keys of [100_000, 1_000_000]) {
       }
 
       const counts = new RegExp(
-        `${grouped(keys)} keys in all[^]*\\s100/\\s+${grouped(keys / 200)} keys`,
+        `${formatInteger(keys)} keys in all[^]*\\s100/\\s+${formatInteger(keys / 200)} keys`,
       );
       await printTimes("cluster", /Nodes[^]*leader/);
       await printTimes("keys?prefix=many/", counts);
@@ -42,7 +42,7 @@ for (const keys of [100_000, 1_000_000]) {
       await printTimes("keys?search=other", /1 match/);
       await printTimes(
         `keys?prefix=many/&revision=${revision / 2}`,
-        new RegExp(`${grouped(keys / 2)} keys in all`),
+        new RegExp(`${formatInteger(keys / 2)} keys in all`),
       );
     },
   );

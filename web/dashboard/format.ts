@@ -1,12 +1,12 @@
 // Numbers, times and lists in words.
 
 /** Formats an integer with thousands separators: "1,234". */
-export function grouped(value: number): string {
+export function formatInteger(value: number): string {
   return value.toLocaleString("en");
 }
 
 /** Formats a measurement with at most three significant digits and at most two decimals. */
-export function rounded(value: number): string {
+export function formatMeasurement(value: number): string {
   return value.toLocaleString("en", {
     maximumSignificantDigits: 3,
     maximumFractionDigits: 2,
@@ -15,15 +15,15 @@ export function rounded(value: number): string {
 }
 
 /** Returns a number with its noun: "1 key", "2 keys". */
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${grouped(count)} ${count === 1 ? one : many}`;
+export function countWithNoun(count: number, one: string, many = `${one}s`): string {
+  return `${formatInteger(count)} ${count === 1 ? one : many}`;
 }
 
 /** Formats a duration in the largest unit that it fills at least twice: "90 s", "3 min". */
 export function duration(ms: number): string {
   const units = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "min"]] as const;
   const [unitMs, unit] = units.find(([each]) => ms >= 2 * each) ?? [1_000, "s"];
-  return `${grouped(Math.max(0, Math.round(ms / unitMs)))} ${unit}`;
+  return `${formatInteger(Math.max(0, Math.round(ms / unitMs)))} ${unit}`;
 }
 
 /** Joins names with commas and "and". */
@@ -34,7 +34,7 @@ export function listed(names: readonly string[]): string {
 /** Formats a number of bytes in the largest binary unit that it fills, up to GiB: "1.5 KiB". */
 export function size(bytes: number): string {
   const power = [3, 2, 1].find((each) => bytes >= 1_024 ** each) ?? 0;
-  return `${rounded(bytes / 1_024 ** power)} ${["B", "KiB", "MiB", "GiB"][power]}`;
+  return `${formatMeasurement(bytes / 1_024 ** power)} ${["B", "KiB", "MiB", "GiB"][power]}`;
 }
 
 /** Truncates a text to `length` characters and adds an ellipsis, if it is longer than that. */

@@ -9,17 +9,17 @@ import type { Mistake, Syntax } from "../dashboard/keys/code_editor.ts";
 /** Longer YAML texts are not checked, because parsing them would delay typing. */
 const YAML_LENGTH_MAX = 200_000;
 
-type Found = readonly [offset: number, message: string];
+type ErrorAtOffset = readonly [offset: number, message: string];
 
 /** Returns the first syntax error; null if there is none, or if the text is empty or not checked. */
 export function mistakeIn(doc: Text, syntax: Syntax): Mistake | null {
   if (syntax === "plain" || doc.length === 0) return null;
-  const found = (syntax === "json" ? inJson : inYaml)(doc.toString());
+  const found = (syntax === "json" ? findJsonError : findYamlError)(doc.toString());
   return found && { line: doc.lineAt(Math.min(found[0], doc.length)).number, message: found[1] };
 }
 
-function inJson(text: string): Found | null {
-  let first: Found | null = null;
+function findJsonError(text: string): ErrorAtOffset | null {
+  let first: ErrorAtOffset | null = null;
   const onError = (code: number, offset: number) => {
     // Turns the name of an error code into a message: "CommaExpected" becomes "Comma expected".
     first ??= [
@@ -35,7 +35,7 @@ function inJson(text: string): Found | null {
   return first;
 }
 
-function inYaml(text: string): Found | null {
+function findYamlError(text: string): ErrorAtOffset | null {
   if (text.length > YAML_LENGTH_MAX) return null;
   const [error] = parseAllDocuments(text, { prettyErrors: false }).flatMap(({ errors }) => errors);
   return error === undefined ? null : [error.pos[0], error.message];

@@ -32,7 +32,7 @@ const PARTS = [
 export type Part = typeof PARTS[number];
 
 /** The parts of the page that are currently visible. */
-export type Shown = ReadonlySet<Part>;
+export type VisibleParts = ReadonlySet<Part>;
 
 /** Every part of the page, as the sandbox shows it. */
-export const ALL_PARTS: Shown = new Set(PARTS);
+export const ALL_PARTS: VisibleParts = new Set(PARTS);

@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeStatusJson } from "@raftkv/core/api";
 import { findingsOf } from "@raftkv/core/api/findings";
-import { barsOf, topOf } from "../../../web/dashboard/cluster/bars.ts";
+import { axisTopOf, barsOf } from "../../../web/dashboard/cluster/bars.ts";
 import { type Cluster, clusterOf, differenceOf } from "../../../web/dashboard/cluster/cluster.ts";
 import { healthOf } from "../../../web/dashboard/cluster/health.ts";
 import { mayChangeMembers, memberChanges } from "../../../web/dashboard/cluster/member_changes.ts";
@@ -149,5 +149,5 @@ Deno.test("each chart bar shows the maximum of its ten seconds, and the axis rou
     atMs: 1_005_000,
   });
   assertEquals(bars, [...Array(27).fill(null), 3, null, 1]);
-  assertEquals([0, 0.4, 10, 11, 480, 501].map(topOf), [10, 10, 10, 20, 500, 1_000]);
+  assertEquals([0, 0.4, 10, 11, 480, 501].map(axisTopOf), [10, 10, 10, 20, 500, 1_000]);
 });

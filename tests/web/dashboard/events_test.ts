@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import type { EventJson } from "@raftkv/core/api";
-import { describeSuccession, withoutTentative } from "../../../web/dashboard/cluster/events.ts";
+import { describePreviousLeader, withoutTentative } from "../../../web/dashboard/cluster/events.ts";
 
 const FAILURE = { kind: "peer_down", timeMs: 1, peer: "n2", reason: "Refused" } as const;
 const TENTATIVE = { ...FAILURE, isTentative: true };
@@ -19,7 +19,7 @@ Deno.test("the dashboard does not take a tentative failure for the end of a lead
     TENTATIVE,
   ];
   assertEquals(
-    describeSuccession(events, { term: 2, self: "n1" }),
+    describePreviousLeader(events, { term: 2, self: "n1" }),
     "n2 led term 1, until it stepped down or fell silent.",
   );
 });

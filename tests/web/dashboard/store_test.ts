@@ -13,7 +13,7 @@ import {
 } from "../../../web/dashboard/keys/value.ts";
 import { convert } from "../../../web/dashboard/keys/conversion.ts";
 import { nameWithin } from "../../../web/dashboard/keys/names.ts";
-import { queuesOf } from "../../../web/dashboard/leases/queues.ts";
+import { locksAndElectionsOf } from "../../../web/dashboard/leases/queues.ts";
 import { coveredParts } from "../../../web/dashboard/permissions.ts";
 import { hrefOfKey, parseRoute } from "../../../web/dashboard/route.ts";
 import { appUnderTest } from "../../server/app_under_test.ts";
@@ -124,13 +124,13 @@ Deno.test("any ASCII key round-trips through a dashboard link, and a malformed l
   assertEquals(parseRoute("#constructor?revision=-1&from=%"), parseRoute(""));
 });
 
-Deno.test("queuesOf reports the key with the lowest createRevision as the lock holder", () => {
+Deno.test("locksAndElectionsOf reports the key with the lowest createRevision as the lock holder", () => {
   const keys = Object.entries({ "a%2F/1": 9, "a%2F/2": 7, "%/3": 8, stray: 2 }).map((
     [rest, at],
   ) => (
     { key: `raftkv/locks/${rest}`, createRevision: at, modRevision: at, version: 1 }
   ));
-  assertEquals(queuesOf(keys), [
+  assertEquals(locksAndElectionsOf(keys), [
     { kind: "lock", name: "a/", holder: keys[1]!, waiting: 1 },
     { kind: "lock", name: "%", holder: keys[2]!, waiting: 0 },
   ]);

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertNotEquals } from "@std/assert";
 import * as production from "../../../web/playground/run/run.ts";
-import { BUGS, storyOf } from "../../../web/playground/scenarios/bugs.ts";
+import { BUGS, bugScenarioOf } from "../../../web/playground/scenarios/bugs.ts";
 import { bundleWithBugs } from "../../../tools/page/build.ts";
 
 const { "run.js": bundle } = await bundleWithBugs("web/playground/run/run.ts");
@@ -12,7 +12,7 @@ const { Run }: typeof production = await import(
 
 for (const name of BUGS.keys()) {
   Deno.test(`the demo of the injected bug ${name} violates an invariant, does visible harm and has no needless action`, () => {
-    const story = storyOf(name, { isFixed: false });
+    const story = bugScenarioOf(name, { isFixed: false });
     const { frames } = new Run(story);
     assertEquals(frames[0]!.violation, null);
     const { violation, harm } = frames.at(-1)!;
@@ -27,10 +27,10 @@ for (const name of BUGS.keys()) {
   });
 
   Deno.test(`with the bug ${name} switched off, its demo runs exactly as on the production core and does no harm`, () => {
-    const story = storyOf(name, { isFixed: true });
-    const { frames, unmetCount } = new Run(story);
+    const story = bugScenarioOf(name, { isFixed: true });
+    const { frames, unmetConditionCount } = new Run(story);
     const { violation, harm, digest } = frames.at(-1)!;
-    assertEquals([unmetCount, violation, harm], [0, null, null]);
+    assertEquals([unmetConditionCount, violation, harm], [0, null, null]);
     assertEquals(digest, new production.Run(story).frames.at(-1)!.digest);
   });
 }

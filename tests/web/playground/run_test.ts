@@ -3,17 +3,17 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { pcg32 } from "@raftkv/core";
 import { type Frame, leaderOf } from "../../../web/playground/record/frame.ts";
-import { headlineOf } from "../../../web/playground/record/verdict.ts";
+import { headlineOf } from "../../../web/playground/record/summary.ts";
 import { Run } from "../../../web/playground/run/run.ts";
 import type { Script } from "../../../web/playground/run/scenario.ts";
 import {
-  answered,
+  clusterWithLeader,
   converged,
-  holds,
-  is,
-  led,
-  node,
-  told,
+  hasOnDisk,
+  hasRole,
+  lastRequestEnded,
+  nodeWhere,
+  requestHasOutcome,
 } from "../../../web/playground/scenarios/conditions.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
 import { whatIf } from "../../../web/playground/scenarios/what_if.ts";
@@ -23,7 +23,7 @@ function runOf(script: Script): Run {
   return new Run({
     title: "",
     intro: "",
-    setup: led(3),
+    setup: clusterWithLeader(3),
     steps: [{ text: "", rule: "C-1", script }],
   });
 }
@@ -31,7 +31,7 @@ function runOf(script: Script): Run {
 /** Asserts that every condition came true and no rule broke. Returns the last frame. */
 function endOf(run: Run): Frame {
   const end = run.frames.at(-1)!;
-  assertEquals([run.unmetCount, end.violation, end.harm], [0, null, null]);
+  assertEquals([run.unmetConditionCount, end.violation, end.harm], [0, null, null]);
   return end;
 }
 
@@ -45,45 +45,51 @@ for (const [name, lesson] of LESSONS) {
 const EFFECTS: Readonly<Record<string, Script>> = {
   "an entry is in memory, then on disk, then committed and applied": [
     "write n1",
-    node("n2", ({ lastIndex, durableIndex }) => lastIndex === 4 && durableIndex === 3),
-    node("n2", ({ durableIndex, commitIndex }) => durableIndex === 4 && commitIndex === 3),
-    node("n2", ({ appliedIndex }) => appliedIndex === 4),
+    nodeWhere("n2", ({ lastIndex, durableIndex }) => lastIndex === 4 && durableIndex === 3),
+    nodeWhere("n2", ({ durableIndex, commitIndex }) => durableIndex === 4 && commitIndex === 3),
+    nodeWhere("n2", ({ appliedIndex }) => appliedIndex === 4),
   ],
   "a node displays a value once it is on disk, and marks it committed once it learns of the commit":
     [
       "write n1",
-      node("n2", ({ lastIndex, copy }) => lastIndex === 4 && copy?.label === "x=1"),
-      node("n2", ({ copy }) => copy?.label === "x=2" && !copy.isCommitted),
-      node("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
+      nodeWhere("n2", ({ lastIndex, copy }) => lastIndex === 4 && copy?.label === "x=1"),
+      nodeWhere("n2", ({ copy }) => copy?.label === "x=2" && !copy.isCommitted),
+      nodeWhere("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
       "kill n2",
-      node("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
+      nodeWhere("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
     ],
-  "a command whose result is null is acknowledged": ["write n2", told("write", 2)],
+  "a command whose result is null is acknowledged": ["write n2", requestHasOutcome("write", 2)],
   "killing the leader loses its unsynced entry, and the client's outcome is unknown": [
     ...["write n1", "kill n1", "restart n1"],
-    node("n1", ({ lastIndex }) => lastIndex === 3),
-    told("write", 2, { outcome: "unknown" }),
+    nodeWhere("n1", ({ lastIndex }) => lastIndex === 3),
+    requestHasOutcome("write", 2, { outcome: "unknown" }),
   ],
   "a link that is cut one way carries entries and no acknowledgements": [
-    ...["link n2 n1 cut", "link n3 n1 cut", "write n1", holds("n2", 2), is("n1", "follower")],
-    ...["link n2 n1 open", told("write", 2)],
+    ...[
+      "link n2 n1 cut",
+      "link n3 n1 cut",
+      "write n1",
+      hasOnDisk("n2", 2),
+      hasRole("n1", "follower"),
+    ],
+    ...["link n2 n1 open", requestHasOutcome("write", 2)],
   ],
   "a slow link delays one follower but not the client's response": [
-    ...["link n1 n3 slow", "write n1", answered],
-    ...[node("n3", ({ lastIndex }) => lastIndex === 3), converged],
+    ...["link n1 n3 slow", "write n1", lastRequestEnded],
+    ...[nodeWhere("n3", ({ lastIndex }) => lastIndex === 3), converged],
   ],
-  "a leader whose disk hangs steps down": ["disk n1 hung", "write n1", is("n1", "follower")],
+  "a leader whose disk hangs steps down": ["disk n1 hung", "write n1", hasRole("n1", "follower")],
   "a leader whose disk is full hands over leadership": [
     "disk n1 full",
-    is("n1", "follower"),
+    hasRole("n1", "follower"),
     converged,
   ],
   "a frozen leader is replaced": [
-    ...["pause n1", node("n2", ({ term }) => term === 2), is("n1", "leader")],
-    ...["resume n1", is("n1", "follower")],
+    ...["pause n1", nodeWhere("n2", ({ term }) => term === 2), hasRole("n1", "leader")],
+    ...["resume n1", hasRole("n1", "follower")],
   ],
   "a slow leader clock and a fast follower clock make the follower start a pre-vote": [
-    ...["clock n1 0.25", "clock n2 4", is("n2", "pre_candidate")],
+    ...["clock n1 0.25", "clock n2 4", hasRole("n2", "pre_candidate")],
   ],
 };
 
@@ -105,8 +111,8 @@ Deno.test("a dropped message does not arrive, and the leader sends it again", ()
     runOf([
       "write n1",
       `drop ${id}`,
-      answered,
-      node("n3", ({ lastIndex }) => lastIndex === 3),
+      lastRequestEnded,
+      nodeWhere("n3", ({ lastIndex }) => lastIndex === 3),
       converged,
     ]),
   );

@@ -5,12 +5,12 @@ import { useState } from "preact/hooks";
 import { prefixesOfNamespace } from "@raftkv/client/namespace/internal";
 import type { Right, RoleJson, TokenJson } from "@raftkv/core/api";
 import { send } from "../api/store.ts";
-import { counted } from "../format.ts";
+import { countWithNoun } from "../format.ts";
 import { nameOfPrefix } from "../keys/names.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Dialog } from "../ui/dialog.tsx";
-import { checkedIn, Checks, type FormFields } from "../ui/form.tsx";
+import { CheckboxGroup, checkedOptionsOf, type FormFields } from "../ui/form.tsx";
 import { linesOfPrefixes, prefixesOfLines } from "./prefixes.ts";
 
 /** The built-in role. It has all rights, and cannot be changed. */
@@ -56,7 +56,7 @@ export function RolesCard(
           change={async () => void await send("deleteRole", { name: toDelete })}
           onClose={() => setToDelete(null)}
         >
-          <p>{counted(holders, "token loses", "tokens lose")} this role at once.</p>
+          <p>{countWithNoun(holders, "token loses", "tokens lose")} this role at once.</p>
         </Dialog>
       )}
     </Card>
@@ -108,7 +108,7 @@ function RoleEditor({ role, roles, onClose }: {
     const added = namespace.trim() === "" ? [] : prefixesOfNamespace(namespace.trim());
     const prefixesIn = (lines: string) => [...new Set([...prefixesOfLines(lines), ...added])];
     const prefixes = { read: prefixesIn(read), write: prefixesIn(write) };
-    await send("putRole", { name, ...prefixes, rights: checkedIn(fields) as Right[] });
+    await send("putRole", { name, ...prefixes, rights: checkedOptionsOf(fields) as Right[] });
   }
 
   return (
@@ -134,7 +134,7 @@ function RoleEditor({ role, roles, onClose }: {
         <textarea name="write" rows={3} defaultValue={linesOfPrefixes(role.write)} />
       </label>
       <p class="quiet">One prefix in each line. A star alone stands for all keys.</p>
-      <Checks legend="Rights" options={rights} checked={role.rights} />
+      <CheckboxGroup legend="Rights" options={rights} checked={role.rights} />
     </Dialog>
   );
 }

@@ -8,12 +8,12 @@ import { send } from "../api/store.ts";
 import { Card } from "../ui/card.tsx";
 import { Dialog } from "../ui/dialog.tsx";
 import {
-  checkedIn,
-  Checks,
-  Choice,
+  CheckboxGroup,
+  checkedOptionsOf,
   DurationField,
+  durationSecondsOf,
   type FormFields,
-  secondsIn,
+  RadioGroup,
 } from "../ui/form.tsx";
 import { Time } from "../ui/time.tsx";
 
@@ -93,7 +93,11 @@ function NewToken(
   const [created, setCreated] = useState<NewTokenAnswer | null>(null);
 
   async function create(_: string, fields: FormFields): Promise<undefined> {
-    const token = { name: fields.name!, roles: checkedIn(fields), ttl: secondsIn(fields) };
+    const token = {
+      name: fields.name!,
+      roles: checkedOptionsOf(fields),
+      ttl: durationSecondsOf(fields),
+    };
     if (token.roles.length === 0) throw new Error("A token needs a role");
     if (proof === "secret") return void setCreated(await send("createToken", token));
     await send("bindCertificate", { ...token, commonName: fields.commonName! });
@@ -121,7 +125,7 @@ function NewToken(
       <label>
         Name <input name="name" required />
       </label>
-      <Choice
+      <RadioGroup
         legend="Authenticates with"
         options={{ secret: "A secret", certificate: "A client certificate" }}
         chosen={proof}
@@ -132,8 +136,8 @@ function NewToken(
           Common name <input name="commonName" required />
         </label>
       )}
-      <Checks legend="Roles" options={roles.map(({ name }) => name)} />
-      <Choice
+      <CheckboxGroup legend="Roles" options={roles.map(({ name }) => name)} />
+      <RadioGroup
         legend="Expires"
         options={{ never: "Never", ttl: "After a time" }}
         chosen={expiry}

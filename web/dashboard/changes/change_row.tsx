@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import type { ChangeJson } from "@raftkv/core/api";
 import { readEntry } from "../api/store.ts";
 import { nameOfKey } from "../keys/names.ts";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { ValueDiff } from "./value_diff.tsx";
 
@@ -66,8 +66,8 @@ function Values({ change, from, to }: ChangeProps): JSX.Element {
       after === 0 ? null : readEntry(key, to),
     ]);
   return (
-    <Loaded query={useQuery(load, { key: [change] })}>
+    <QueryResult query={useQuery(load, { key: [change] })}>
       {([before, after]) => <ValueDiff name={key} before={before} after={after} />}
-    </Loaded>
+    </QueryResult>
   );
 }

@@ -7,9 +7,9 @@ import { hrefOf, hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import type { FormFields } from "../ui/form.tsx";
-import { Readable } from "../ui/readable.tsx";
+import { IfPrefixReadable } from "../ui/readable.tsx";
 import { DiffCard } from "./diff_card.tsx";
-import { MomentField, MomentForm, type RevisionIn } from "./moment.tsx";
+import { HistoryPointField, HistoryPointForm, type ResolveRevision } from "./history_point.tsx";
 import { KeyHistory, PrefixHistory } from "./revision_list.tsx";
 
 /** Shows the history of a prefix, or of one key. */
@@ -22,9 +22,9 @@ export function ChangesPage(): JSX.Element {
         <Card id="revisions" title={key === undefined ? "Latest changes" : "History of this key"}>
           {key === undefined
             ? (
-              <Readable>
+              <IfPrefixReadable>
                 <PrefixHistory />
-              </Readable>
+              </IfPrefixReadable>
             )
             : <KeyHistory name={key} />}
         </Card>
@@ -53,8 +53,11 @@ function Toolbar(): JSX.Element {
   if (href !== form.href && href !== form.askedHref) form.generation++;
   form.href = href;
 
-  async function show({ prefix: typed = "" }: FormFields, revisionIn: RevisionIn): Promise<void> {
-    const [from, revision] = [await revisionIn("from"), await revisionIn("to")];
+  async function show(
+    { prefix: typed = "" }: FormFields,
+    resolveRevision: ResolveRevision,
+  ): Promise<void> {
+    const [from, revision] = [await resolveRevision("from"), await resolveRevision("to")];
     if (from !== undefined && revision !== undefined && from > revision) {
       throw new Error("Cannot compare: From is later than To");
     }
@@ -65,7 +68,7 @@ function Toolbar(): JSX.Element {
   }
 
   return (
-    <MomentForm key={form.generation} class="card row moments" onSubmit={show}>
+    <HistoryPointForm key={form.generation} class="card row moments" onSubmit={show}>
       {key === undefined
         ? (
           <label class="inline">
@@ -80,9 +83,9 @@ function Toolbar(): JSX.Element {
             </a>
           </p>
         )}
-      <MomentField label="From" name="from" revision={from} />
-      <MomentField label="To" name="to" revision={revision} offersNow />
+      <HistoryPointField label="From" name="from" revision={from} />
+      <HistoryPointField label="To" name="to" revision={revision} offersNow />
       <button type="submit">Show</button>
-    </MomentForm>
+    </HistoryPointForm>
   );
 }

@@ -4,11 +4,11 @@ import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import type { DiffAnswer } from "@raftkv/core/api";
 import { read } from "../api/store.ts";
-import { counted, grouped } from "../format.ts";
+import { countWithNoun, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { ChangeRow } from "./change_row.tsx";
@@ -37,10 +37,10 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
   return (
     <Card
       id="diff"
-      title={`Revision ${grouped(from)} to ${to ? grouped(to) : "now"}`}
+      title={`Revision ${formatInteger(from)} to ${to ? formatInteger(to) : "now"}`}
       controls={controls}
     >
-      <Loaded query={query}>
+      <QueryResult query={query}>
         {({ changes, count, revision, timeMs }) => (
           <>
             <p class="quiet">
@@ -49,7 +49,7 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
                   As of <Time ms={timeMs} />,{" "}
                 </>
               )}
-              {counted(count, "key differs", "keys differ")}.
+              {countWithNoun(count, "key differs", "keys differ")}.
               {count > changes.length &&
                 ` Only ${changes.length} are shown. Use a longer prefix to see the others.`}
             </p>
@@ -64,7 +64,7 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
             ))}
           </>
         )}
-      </Loaded>
+      </QueryResult>
     </Card>
   );
 }

@@ -3,10 +3,10 @@
 import type { JSX } from "preact";
 import type { ChangesAnswer } from "@raftkv/core/api";
 import { type Entry, read, readEntry } from "../api/store.ts";
-import { grouped } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { Pager } from "../ui/pager.tsx";
 import { Time } from "../ui/time.tsx";
 import { type Query, useQuery, useStoreQuery } from "../ui/use_query.ts";
@@ -52,7 +52,7 @@ function RevisionList({ query }: { readonly query: Query<ChangesAnswer> }): JSX.
       ? hrefOf({ page: "keys", key: route.key, prefix: route.prefix, revision: compactRevision })
       : hrefOf({ ...route, from: revision - 1, revision });
   return (
-    <Loaded query={query}>
+    <QueryResult query={query}>
       {({ revisions, next }) => (
         <>
           {revisions.length === 0 && <p class="quiet">The history has no matching changes.</p>}
@@ -67,12 +67,12 @@ function RevisionList({ query }: { readonly query: Query<ChangesAnswer> }): JSX.
                       </p>
                     ))}
                     {count > changes.length && (
-                      <small>and {grouped(count - changes.length)} more</small>
+                      <small>and {formatInteger(count - changes.length)} more</small>
                     )}
                   </div>
                   <small class="number">
                     {timeMs !== undefined && <Time ms={timeMs} />}
-                    <small>revision {grouped(revision)}</small>
+                    <small>revision {formatInteger(revision)}</small>
                   </small>
                 </a>
               </li>
@@ -81,6 +81,6 @@ function RevisionList({ query }: { readonly query: Query<ChangesAnswer> }): JSX.
           <Pager next={next === null ? null : `${next}`} />
         </>
       )}
-    </Loaded>
+    </QueryResult>
   );
 }

@@ -11,10 +11,10 @@ import {
   type SkippedKey,
 } from "@raftkv/client/bulk";
 import { send } from "../api/store.ts";
-import { counted, grouped } from "../format.ts";
+import { countWithNoun, formatInteger } from "../format.ts";
 import { nameOfKey, nameOfPrefix } from "../keys/names.ts";
 import { Dialog } from "../ui/dialog.tsx";
-import { Choice, DurationField, type FormFields, secondsIn } from "../ui/form.tsx";
+import { DurationField, durationSecondsOf, type FormFields, RadioGroup } from "../ui/form.tsx";
 import { useBulk } from "../ui/use_bulk.tsx";
 import { ChangeTag } from "./change_row.tsx";
 import { UndoOffer } from "./undo_offer.tsx";
@@ -39,7 +39,7 @@ export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Ele
   const { options, progress } = useBulk("compared");
 
   async function preview(_: string, fields: FormFields): Promise<undefined> {
-    const seconds = secondsIn(fields);
+    const seconds = durationSecondsOf(fields);
     const to = seconds === undefined
       ? Number(fields.revision)
       : (await send("revisionAt", { agoMs: 1_000 * seconds })).revision;
@@ -56,7 +56,7 @@ export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Ele
       onClose={onClose}
     >
       <p>The keys get their earlier values, as new revisions. The preview changes nothing.</p>
-      <Choice legend="Back to" options={TARGETS} chosen={target} onChoose={setTarget} />
+      <RadioGroup legend="Back to" options={TARGETS} chosen={target} onChoose={setTarget} />
       {target === "ago" ? <DurationField label="How long ago" /> : (
         <label>
           Revision <input name="revision" type="number" min={1} defaultValue={to} required />
@@ -86,10 +86,14 @@ function Plan(
 
   if (result !== null) {
     return (
-      <Dialog key="done" title={`Restored ${counted(result.restored, "key")}`} onClose={onClose}>
+      <Dialog
+        key="done"
+        title={`Restored ${countWithNoun(result.restored, "key")}`}
+        onClose={onClose}
+      >
         <p>
           <UndoOffer to={revision} until={result.revision}>
-            To undo this, roll back to revision {grouped(revision)}.
+            To undo this, roll back to revision {formatInteger(revision)}.
           </UndoOffer>
         </p>
         <Skipped keys={result.skipped} />
@@ -98,7 +102,7 @@ function Plan(
   }
   return (
     <Dialog
-      title={`Roll back ${counted(changes.length, "key")} to revision ${grouped(to)}?`}
+      title={`Roll back ${countWithNoun(changes.length, "key")} to revision ${formatInteger(to)}?`}
       {...changes.length > 0 && { verb: "Roll back", change: apply }}
       staysOpen
       onClose={onClose}
@@ -108,13 +112,13 @@ function Plan(
           ? "There is nothing to restore."
           : "A large rollback takes several transactions, and skips any key that changes meanwhile. It will make these changes:"}
       </p>
-      <Sample items={changes}>
+      <TruncatedList items={changes}>
         {({ key, kind }) => (
           <>
             <ChangeTag kind={kind} /> <code>{nameOfKey(key)}</code>
           </>
         )}
-      </Sample>
+      </TruncatedList>
       <Skipped keys={skipped} />
       {progress}
     </Dialog>
@@ -125,21 +129,21 @@ function Skipped({ keys }: { readonly keys: readonly SkippedKey[] }): JSX.Elemen
   return keys.length === 0 ? null : (
     <div class="notice warning">
       <p>
-        <b>{counted(keys.length, "key stays as it is", "keys stay as they are")}:</b>
+        <b>{countWithNoun(keys.length, "key stays as it is", "keys stay as they are")}:</b>
       </p>
-      <Sample items={keys}>
+      <TruncatedList items={keys}>
         {({ key, reason }) => (
           <>
             <code>{nameOfKey(key)}</code>: {SKIP_REASONS[reason]}
           </>
         )}
-      </Sample>
+      </TruncatedList>
     </div>
   );
 }
 
 /** Lists the first `LISTED_KEYS` items, followed by "and N more". */
-function Sample<T extends { readonly key: string }>(
+function TruncatedList<T extends { readonly key: string }>(
   { items, children }: {
     readonly items: readonly T[];
     readonly children: (item: T) => JSX.Element;
@@ -149,7 +153,7 @@ function Sample<T extends { readonly key: string }>(
     <ul class="sample" tabIndex={0} aria-label="Keys">
       {items.slice(0, LISTED_KEYS).map((item) => <li key={item.key}>{children(item)}</li>)}
       {items.length > LISTED_KEYS && (
-        <li class="quiet">and {grouped(items.length - LISTED_KEYS)} more</li>
+        <li class="quiet">and {formatInteger(items.length - LISTED_KEYS)} more</li>
       )}
     </ul>
   );

@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { SKIP_REASONS } from "@raftkv/client/bulk";
 import type { DiffAnswer } from "@raftkv/core/api";
 import { type Commit, commit, readEntry } from "../api/store.ts";
-import { counted, grouped } from "../format.ts";
+import { countWithNoun, formatInteger } from "../format.ts";
 import { nameOfKey } from "../keys/names.ts";
 import { covers } from "../permissions.ts";
 import { useSession } from "../session.ts";
@@ -49,15 +49,15 @@ export function Undo(
       )}
       {isAsking && isAtomic && (
         <Dialog
-          title={`Undo the change of ${counted(count, "key")}?`}
+          title={`Undo the change of ${countWithNoun(count, "key")}?`}
           verb="Undo"
           change={undo}
           onClose={() => setAsking(false)}
         >
           <p>
             One transaction restores the listed keys as they were at revision{" "}
-            {grouped(from)}. It writes nothing if one of them has changed again, has a lease now, or
-            had one that has ended.
+            {formatInteger(from)}. It writes nothing if one of them has changed again, has a lease
+            now, or had one that has ended.
             {prefix && " Changes outside of the prefix stay."}
           </p>
         </Dialog>

@@ -5,7 +5,7 @@ import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { denoKeyOf } from "@raftkv/core/deno-kv";
 import type { Entry } from "../api/store.ts";
-import { counted, shortened } from "../format.ts";
+import { countWithNoun, shortened } from "../format.ts";
 import { display, ENCODINGS, formOf } from "../keys/value.ts";
 import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
 
@@ -32,7 +32,7 @@ export function ValueDiff(
   },
 ): JSX.Element {
   const lines = useMemo(
-    () => compared(linesOf(before, name), linesOf(after, name), { contextLines }),
+    () => renderDiff(linesOf(before, name), linesOf(after, name), { contextLines }),
     [before?.modRevision, after?.modRevision, contextLines],
   );
   const isDump = useMemo(
@@ -51,7 +51,7 @@ export function ValueDiff(
   );
 }
 
-function compared(
+function renderDiff(
   old: string[],
   next: string[],
   { contextLines }: { readonly contextLines: number },
@@ -83,5 +83,5 @@ function linesOf(entry: Entry | null, key: string): string[] {
 function abridged(unchanged: string[], contextLines: number): string[] {
   const count = unchanged.length - 2 * contextLines;
   if (count < contextLines) return unchanged;
-  return unchanged.toSpliced(contextLines, count, `… ${counted(count, "unchanged line")} …`);
+  return unchanged.toSpliced(contextLines, count, `… ${countWithNoun(count, "unchanged line")} …`);
 }

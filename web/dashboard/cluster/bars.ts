@@ -12,7 +12,7 @@ const BAR_MS = 10_000;
  * The lowest upper end of a chart's y axis. With less, the noise of an idle cluster would look like
  * load.
  */
-const TOP_MIN = 10;
+const AXIS_TOP_MIN = 10;
 
 /**
  * Returns the highest value in each ten seconds, oldest first; null where there is none.
@@ -34,7 +34,7 @@ export function barsOf(
 }
 
 /** Returns the upper end of the y axis for the highest value `peak`: 10, 20, 50, 100 and so on. */
-export function topOf(peak: number): number {
-  const power = 10 ** Math.floor(Math.log10(Math.max(peak, TOP_MIN)));
+export function axisTopOf(peak: number): number {
+  const power = 10 ** Math.floor(Math.log10(Math.max(peak, AXIS_TOP_MIN)));
   return power * [1, 2, 5, 10].find((step) => step * power >= peak)!;
 }

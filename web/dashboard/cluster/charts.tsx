@@ -3,10 +3,10 @@
 import type { JSX } from "preact";
 import type { SampleJson } from "@raftkv/core/api";
 import { send } from "../api/store.ts";
-import { grouped, rounded } from "../format.ts";
+import { formatInteger, formatMeasurement } from "../format.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "../ui/use_query.ts";
-import { BARS, barsOf, topOf } from "./bars.ts";
+import { axisTopOf, BARS, barsOf } from "./bars.ts";
 
 /** The samples of a node, and the time at which they arrived. */
 interface Sampled {
@@ -37,7 +37,7 @@ function Chart({ samples, atMs, field, title, unit }: Sampled & {
 }): JSX.Element {
   const bars = barsOf(samples, { field, atMs });
   const peak = Math.max(...bars.map((bar) => bar ?? 0));
-  const top = topOf(peak);
+  const top = axisTopOf(peak);
   const latest = samples.findLast((sample) => sample[field] !== null)?.[field] ?? null;
   // The smallest value still has a bar that can be seen.
   const path = bars.map((bar, at) =>
@@ -48,16 +48,18 @@ function Chart({ samples, atMs, field, title, unit }: Sampled & {
       <h2 class="quiet">{title}</h2>
       <p class="row head">
         <span>
-          <b>{latest === null ? "–" : rounded(latest)}</b>
+          <b>{latest === null ? "–" : formatMeasurement(latest)}</b>
           {latest !== null && unit}
         </span>
-        {peak > 0 && <small>Peak {rounded(peak)}{unit}</small>}
+        {peak > 0 && <small>Peak {formatMeasurement(peak)}{unit}</small>}
       </p>
       <div class="plot">
         <svg viewBox={`0 0 ${BARS} 100`} preserveAspectRatio="none" aria-hidden="true">
           <path d={path.join("")} />
         </svg>
-        {peak > 0 ? <small>{grouped(top)}{unit}</small> : <small class="none">No activity</small>}
+        {peak > 0
+          ? <small>{formatInteger(top)}{unit}</small>
+          : <small class="none">No activity</small>}
       </div>
       <small class="axis">
         <span>5 min ago</span>

@@ -5,10 +5,10 @@ import { useState } from "preact/hooks";
 import type { TypeOf } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import { send } from "../api/store.ts";
-import { grouped, rounded } from "../format.ts";
+import { formatInteger, formatMeasurement } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { useQuery } from "../ui/use_query.ts";
 
 const FIRST_ROWS = 10;
@@ -29,7 +29,7 @@ export function ClientsCard({ nodeId }: { readonly nodeId: string }): JSX.Elemen
         </button>
       )}
     >
-      <Loaded query={query}>
+      <QueryResult query={query}>
         {({ clients }) => (
           <table class="records">
             <thead>
@@ -47,7 +47,7 @@ export function ClientsCard({ nodeId }: { readonly nodeId: string }): JSX.Elemen
             </tbody>
           </table>
         )}
-      </Loaded>
+      </QueryResult>
       <p class="quiet">
         Each node counts its own clients. <code>raftkv top</code> adds up all nodes.
       </p>
@@ -64,9 +64,9 @@ function ClientRow(
         {kind === "others" ? "All others" : printable(name) || "–"}
         {kind !== "others" && <small>{kind}</small>}
       </th>
-      <td class="number" data-title="Requests/s">{rounded(requestsPerSecond)}</td>
-      <td class="number" data-title="Connections">{grouped(connections)}</td>
-      <td class="number" data-title="Watches">{grouped(watches)}</td>
+      <td class="number" data-title="Requests/s">{formatMeasurement(requestsPerSecond)}</td>
+      <td class="number" data-title="Connections">{formatInteger(connections)}</td>
+      <td class="number" data-title="Watches">{formatInteger(watches)}</td>
     </tr>
   );
 }

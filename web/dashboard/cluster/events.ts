@@ -62,7 +62,7 @@ export function describeEvent(
 }
 
 /** Describes who led before `term` and how that ended, according to the events of the node `self`. */
-export function describeSuccession(
+export function describePreviousLeader(
   events: readonly EventJson[],
   { term, self }: { readonly term: number; readonly self: string },
 ): string {

@@ -1,7 +1,7 @@
 // The state of a cluster in sentences.
 
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
-import { counted, duration } from "../format.ts";
+import { countWithNoun, duration } from "../format.ts";
 import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 
 /** The overall health of the cluster, as the summary at the top of the page shows it. */
@@ -72,7 +72,7 @@ export function healthOf(cluster: Cluster): Health {
   const following = up.filter(({ leaderId }) => leaderId === leader.id);
   const spare = following.filter(isAdvancing).length - quorum;
   const margin = spare > 0
-    ? `the cluster can lose ${counted(spare, "node")}`
+    ? `the cluster can lose ${countWithNoun(spare, "node")}`
     : "the cluster has no voter to spare";
   const state = `${leader.id} leads, and ${margin}.`;
   if (findings.length > 0) {
@@ -103,7 +103,7 @@ function lagFindingOf(
   if (lag === null) return null;
   return {
     ...finding,
-    problem: `${id} is ${counted(lag.entries, "entry", "entries")} behind.`,
+    problem: `${id} is ${countWithNoun(lag.entries, "entry", "entries")} behind.`,
     remedy: lag.remainingMs === null
       ? "It is not catching up. If this continues, check its disk and network."
       : `It will catch up in about ${duration(Math.max(1_000, lag.remainingMs))}.`,

@@ -1,21 +1,21 @@
 // The leader, and the reason that it leads.
 
 import type { JSX } from "preact";
-import { counted } from "../format.ts";
+import { countWithNoun } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { type Cluster, type Member, quorumOf } from "./cluster.ts";
-import { describeSuccession } from "./events.ts";
+import { describePreviousLeader } from "./events.ts";
 import { whatIfUrl } from "./what_if.ts";
 
 /** Explains the last election. */
 export function LeaderCard({ cluster }: { readonly cluster: Cluster }): JSX.Element {
   const { events } = useSession().node;
   const { leader, voters, nodeId: self } = cluster;
-  const majority = `${quorumOf(voters.length)} of ${counted(voters.length, "voter")}`;
+  const majority = `${quorumOf(voters.length)} of ${countWithNoun(voters.length, "voter")}`;
   const reasons = leader
     ? [
-      describeSuccession(events, { term: leader.term!, self }),
+      describePreviousLeader(events, { term: leader.term!, self }),
       `A majority voted for ${leader.id} in term ${leader.term}: its log was at least as up to date as theirs.`,
       `It can lead while it reaches ${majority}, itself included.`,
     ]

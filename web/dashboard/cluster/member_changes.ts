@@ -2,7 +2,7 @@
 // The leader checks each again, as it does for the command line.
 
 import type { MembersBody, MoveLeaderBody } from "@raftkv/core/api";
-import { counted } from "../format.ts";
+import { countWithNoun } from "../format.ts";
 import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 
 /** A change that the user can choose. */
@@ -73,7 +73,7 @@ export function memberChanges(cluster: Cluster, member?: Member): MemberChange[]
     spare >= 0 && {
       verb: "Remove",
       consequence: `${id} stops and cannot return. That leaves ${
-        counted(remaining.length, "voter")
+        countWithNoun(remaining.length, "voter")
       }, of which ${spare || "none"} may fail.`,
       asks: "id",
       request: () => change({ remove: [id] }),

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { send } from "../api/store.ts";
 import { Dialog } from "../ui/dialog.tsx";
-import { Choice, type FormFields } from "../ui/form.tsx";
+import { type FormFields, RadioGroup } from "../ui/form.tsx";
 import type { Cluster, Member } from "./cluster.ts";
 import { memberChanges } from "./member_changes.ts";
 
@@ -44,7 +44,7 @@ export function MemberDialog(
       change={change}
       onClose={onClose}
     >
-      <Choice
+      <RadioGroup
         legend="Action"
         options={Object.fromEntries(changes.map(({ verb }) => [verb, verb]))}
         chosen={verb}

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { describeAge } from "@raftkv/core/api";
-import { grouped } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
@@ -101,12 +101,12 @@ function Cells(
         const difference = differenceOf(member, leader, { field });
         return (
           <td key={field} class="number" data-title={title}>
-            {value === undefined ? "–" : grouped(value)}
+            {value === undefined ? "–" : formatInteger(value)}
             {difference !== 0 && (
               <small>
                 <mark title="Difference from the leader">
                   {difference > 0 ? "+" : "−"}
-                  {grouped(Math.abs(difference))}
+                  {formatInteger(Math.abs(difference))}
                 </mark>
               </small>
             )}

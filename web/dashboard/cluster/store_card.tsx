@@ -5,11 +5,11 @@ import type { ClusterStatusAnswer, HostJson, MemoryJson } from "@raftkv/core/api
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
 import { RELEASE } from "@raftkv/core/api/release";
 import { read } from "../api/store.ts";
-import { counted, duration, grouped, size } from "../format.ts";
+import { countWithNoun, duration, formatInteger, size } from "../format.ts";
 import { covers } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Fact } from "../ui/fact.tsx";
+import { LabeledValue } from "../ui/fact.tsx";
 import { Icon } from "../ui/icon.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
 
@@ -31,11 +31,18 @@ export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }):
       <dl>
         {memory && <Memory {...memory} />}
         {host?.disk && <Disk {...host.disk} level={ofDisk?.level} />}
-        {keys && "count" in keys && <Fact name="Keys">{grouped(keys.count)}</Fact>}
-        <Fact name="Revision" note={`history from ${grouped(Math.max(1, compactRevision))}`}>
-          {grouped(revision)}
-        </Fact>
-        <Fact name="Version" note={`cluster version ${clusterVersion}`}>{RELEASE}</Fact>
+        {keys && "count" in keys && (
+          <LabeledValue name="Keys">{formatInteger(keys.count)}</LabeledValue>
+        )}
+        <LabeledValue
+          name="Revision"
+          note={`history from ${formatInteger(Math.max(1, compactRevision))}`}
+        >
+          {formatInteger(revision)}
+        </LabeledValue>
+        <LabeledValue name="Version" note={`cluster version ${clusterVersion}`}>
+          {RELEASE}
+        </LabeledValue>
         <LastBackup
           backups={backups}
           level={findings.find(({ kind }) => kind === "backup")?.level}
@@ -46,7 +53,7 @@ export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }):
 }
 
 /** The severity of the health finding about a displayed value; undefined if there is no finding. */
-interface Judged {
+interface WithSeverity {
   readonly level: Finding["level"] | undefined;
 }
 
@@ -57,25 +64,25 @@ interface Judged {
 function Memory({ usedBytes, historyBytes, quotaBytes, level }: MemoryJson): JSX.Element {
   const liveBytes = usedBytes - historyBytes;
   return (
-    <Fact name="Memory" note={`plus ${size(historyBytes)} of history`}>
+    <LabeledValue name="Memory" note={`plus ${size(historyBytes)} of history`}>
       <Gauge
         level={({ ok: undefined, high: "warning", full: "critical" } as const)[level]}
         part={liveBytes / quotaBytes}
       >
         {size(liveBytes)} <span class="number">of {size(quotaBytes)}</span>
       </Gauge>
-    </Fact>
+    </LabeledValue>
   );
 }
 
 function Disk(
-  { usedBytes, freeBytes, level }: NonNullable<HostJson["disk"]> & Judged,
+  { usedBytes, freeBytes, level }: NonNullable<HostJson["disk"]> & WithSeverity,
 ): JSX.Element {
   const part = freeBytes === undefined ? undefined : usedBytes / (usedBytes + freeBytes);
   return (
-    <Fact name="Disk" note={freeBytes !== undefined && `${size(freeBytes)} free`}>
+    <LabeledValue name="Disk" note={freeBytes !== undefined && `${size(freeBytes)} free`}>
       <Gauge level={level} part={part}>{size(usedBytes)}</Gauge>
-    </Fact>
+    </LabeledValue>
   );
 }
 
@@ -83,7 +90,7 @@ function Disk(
  * Shows a value with a bar for the fraction `part` of its limit. A `level` adds "Nearly full" or
  * "Full".
  */
-function Gauge({ level, part, children }: Judged & {
+function Gauge({ level, part, children }: WithSeverity & {
   readonly part: number | undefined;
   readonly children: ComponentChildren;
 }): JSX.Element {
@@ -96,16 +103,16 @@ function Gauge({ level, part, children }: Judged & {
           <span style={{ width: `${Math.min(100, percent)}%` }} />
         </span>
       )}
-      <Verdict level={level}>
+      <SeverityLabel level={level}>
         {level === "critical" ? "Full" : "Nearly full"}
         {percent !== undefined && `: ${percent}%`}
-      </Verdict>
+      </SeverityLabel>
     </div>
   );
 }
 
-function Verdict(
-  { level, children }: Judged & { readonly children: ComponentChildren },
+function SeverityLabel(
+  { level, children }: WithSeverity & { readonly children: ComponentChildren },
 ): JSX.Element | null {
   const tone = toneOf(level);
   if (tone === "") return null;
@@ -117,24 +124,24 @@ function Verdict(
   );
 }
 
-function toneOf(level: Judged["level"]): "" | "warning" | "bad" {
+function toneOf(level: WithSeverity["level"]): "" | "warning" | "bad" {
   return level === "critical" ? "bad" : level ?? "";
 }
 
 function LastBackup(
-  { backups, level }: Judged & { readonly backups: ClusterStatusAnswer["backups"] },
+  { backups, level }: WithSeverity & { readonly backups: ClusterStatusAnswer["backups"] },
 ): JSX.Element {
   const { last, intervalMs = 0, failures = [] } = backups ?? {};
   const note = backups === undefined ? "set RAFTKV_BACKUP_DIR" : [
     last && `on ${last.nodeId}`,
     `every ${duration(intervalMs)}`,
-    failures.length > 0 && `${counted(failures.length, "node")} failed`,
+    failures.length > 0 && `${countWithNoun(failures.length, "node")} failed`,
   ].filter(Boolean).join(", ");
   const age = last ? `${duration(last.ageMs)} ago` : backups ? "none yet" : "not scheduled";
   return (
-    <Fact name="Last good backup" note={note}>
+    <LabeledValue name="Last good backup" note={note}>
       {age}
-      <Verdict level={level}>Needs attention</Verdict>
-    </Fact>
+      <SeverityLabel level={level}>Needs attention</SeverityLabel>
+    </LabeledValue>
   );
 }

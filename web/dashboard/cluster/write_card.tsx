@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { commit } from "../api/store.ts";
-import { grouped, rounded } from "../format.ts";
+import { formatInteger, formatMeasurement } from "../format.ts";
 import { type LastCommit, useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { useAction } from "../ui/use_action.tsx";
@@ -29,7 +29,7 @@ export function WriteCard(): JSX.Element {
         {lastCommit === null
           ? "See a write pass the leader's queue, each disk and the quorum, with the times that the nodes measure. The traced write is an empty transaction: it changes no key."
           : `Committed as revision ${
-            grouped(lastCommit.revision)
+            formatInteger(lastCommit.revision)
           }. A write waits only for a majority of disks.`}
       </p>
       {lastCommit && <Waterfall {...lastCommit} />}
@@ -53,7 +53,7 @@ function Waterfall({ timing, nodeId, members }: LastCommit): JSX.Element {
             )}
           </span>
           <span class="number">
-            {durationMs === null ? "not awaited" : `${rounded(durationMs)} ms`}
+            {durationMs === null ? "not awaited" : `${formatMeasurement(durationMs)} ms`}
           </span>
         </li>
       ))}

@@ -8,7 +8,7 @@ import { decode, type Draft, draftOf, parseDraft, type Value, type ValueForm } f
  * The draft as it was last opened or typed. Every conversion starts from it rather than from the
  * previous conversion, so that switching formats repeatedly does not accumulate changes.
  */
-export interface Source {
+export interface DraftSource {
   readonly draft: Draft;
   /** The stored value that the draft was made from; null for a new key, or once the user has typed. */
   readonly stored: Value | null;
@@ -17,7 +17,7 @@ export interface Source {
 /**
  * Converts a draft to another format, such as JSON or bytes; null if that cannot represent the value.
  */
-export function convert({ draft, stored }: Source, form: ValueForm): Draft | null {
+export function convert({ draft, stored }: DraftSource, form: ValueForm): Draft | null {
   if (form === draft.form) return draft;
   const value = stored ?? maybeValue(draft);
   const asTyped = { text: draft.text, form, original: draft.original };
@@ -32,11 +32,11 @@ export function convert({ draft, stored }: Source, form: ValueForm): Draft | nul
 function draftAs(value: Value, form: ValueForm): Draft | null {
   const { bytes } = value;
   if (form === "bytes") return draftOf({ bytes, encoding: form }, PLAIN_KEY);
-  if (form === "deno") return ifOfForm(draftOf(value, DENO_KEY), form);
+  if (form === "deno") return draftIfInForm(draftOf(value, DENO_KEY), form);
   const text = decode(bytes);
   const isUtf8 = new TextEncoder().encode(text).every((byte, at) => byte === bytes[at]);
   if (!isUtf8) return null;
-  if (form === "text") return ifOfForm(draftOf({ bytes, encoding: form }, PLAIN_KEY), form);
+  if (form === "text") return draftIfInForm(draftOf({ bytes, encoding: form }, PLAIN_KEY), form);
   const isDocument = maybeValue({ text, form })?.encoding === "json";
   if (!isDocument) return { text: printableJson(text), form };
   // A document of several lines keeps its layout, in case it is stored as text after all.
@@ -44,7 +44,7 @@ function draftAs(value: Value, form: ValueForm): Draft | null {
   return asText === null ? draftOf({ bytes, encoding: form }, PLAIN_KEY) : { ...asText, form };
 }
 
-function ifOfForm(draft: Draft, form: ValueForm): Draft | null {
+function draftIfInForm(draft: Draft, form: ValueForm): Draft | null {
   return draft.form === form ? draft : null;
 }
 

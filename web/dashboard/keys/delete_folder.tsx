@@ -5,12 +5,12 @@ import { useState } from "preact/hooks";
 import { deletePrefix, type PrefixDeleted } from "@raftkv/client/bulk";
 import { read, send } from "../api/store.ts";
 import { UndoOffer } from "../changes/undo_offer.tsx";
-import { counted, grouped } from "../format.ts";
+import { countWithNoun, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import type { FormFields } from "../ui/form.tsx";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { useBulk } from "../ui/use_bulk.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { nameOfPrefix } from "./names.ts";
@@ -34,9 +34,10 @@ export function DeleteFolder(
     const { deleted, batches, firstRevision, revision } = result;
     const change = hrefOf({ page: "changes", prefix, from: firstRevision - 1, revision });
     return (
-      <Dialog key="done" title={`Deleted ${counted(deleted, "key")}`} onClose={onClose}>
+      <Dialog key="done" title={`Deleted ${countWithNoun(deleted, "key")}`} onClose={onClose}>
         <p>
-          {batches > 1 && `This took ${grouped(batches)} transactions, so it was not atomic. `}
+          {batches > 1 &&
+            `This took ${formatInteger(batches)} transactions, so it was not atomic. `}
           {deleted > 0 && (
             <UndoOffer to={firstRevision - 1} until={revision}>
               <a href={change}>See or undo the deletion</a>
@@ -57,16 +58,16 @@ export function DeleteFolder(
       staysOpen
       onClose={onClose}
     >
-      <Loaded query={query}>
+      <QueryResult query={query}>
         {({ count }) => (
           <p>
             This deletes{" "}
-            <b>{counted(count, "key")}</b>, including those in its folders. Thousands of keys take
-            several transactions, so programs may see a partly deleted folder. You can roll the
+            <b>{countWithNoun(count, "key")}</b>, including those in its folders. Thousands of keys
+            take several transactions, so programs may see a partly deleted folder. You can roll the
             folder back only if the history has room for these keys.
           </p>
         )}
-      </Loaded>
+      </QueryResult>
       {wasFull && (
         <p class="notice warning">The store is full: a large deletion cannot be undone.</p>
       )}

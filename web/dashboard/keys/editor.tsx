@@ -8,20 +8,20 @@ import { ValueDiff } from "../changes/value_diff.tsx";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
-import { Choice, DurationField, type FormFields, secondsIn } from "../ui/form.tsx";
+import { DurationField, durationSecondsOf, type FormFields, RadioGroup } from "../ui/form.tsx";
 import { CodeField } from "./code_field.tsx";
 import { convert } from "./conversion.ts";
 import { KeyField } from "./key_field.tsx";
 import { keyOfText, maybeKeyOfText, nameOfKey } from "./names.ts";
 import { holdsJson, isJson, syntaxOf } from "./syntax.ts";
-import { type Edit, type Subject, useEdit } from "./unsaved.ts";
+import { type Edit, type EditTarget, useEdit } from "./unsaved.ts";
 import { formsOf, parseDraft, type ValueForm } from "./value.ts";
 
 const EXPIRIES = { never: "Never", ttl: "After a time" };
 const EXPIRIES_OF_LEASED = { lease: "As before", ...EXPIRIES };
 
 /** Edits a key, or creates one. */
-export function Editor({ name, isNew, latest, onClose }: Subject & {
+export function Editor({ name, isNew, latest, onClose }: EditTarget & {
   /** The key as it is now; null if it does not exist. */
   readonly latest: Entry | null;
   readonly onClose: () => void;
@@ -41,7 +41,7 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
     // If the draft is unedited, save the stored bytes: the Deno KV notation does not represent all of
     // them.
     const untouched = draft === source.draft ? source.stored : null;
-    const value = { ...untouched ?? parseDraft(draft), lease, ttl: secondsIn(fields) };
+    const value = { ...untouched ?? parseDraft(draft), lease, ttl: durationSecondsOf(fields) };
     const done = await commit([{ key, expected: base?.modRevision ?? 0, value }], idempotencyKey);
     discard();
     if (isNew) location.hash = hrefOfKey(key, delimiter);
@@ -67,7 +67,7 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
         />
       )}
       <ValueFields edit={edit} name={key ?? name} isNew={isNew} onChange={update} />
-      <Choice<string>
+      <RadioGroup<string>
         legend="Expires"
         options={base?.lease ? EXPIRIES_OF_LEASED : EXPIRIES}
         chosen={expiry}
@@ -87,7 +87,7 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
   );
 }
 
-function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: Subject & {
+function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: EditTarget & {
   readonly edit: Edit;
   readonly onChange: (changes: Partial<Edit>) => void;
 }): JSX.Element {
@@ -126,7 +126,7 @@ function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: S
       <div role="status">
         {isBroken && <p class="notice warning">This text was valid JSON, and no longer is.</p>}
       </div>
-      <Choice legend="Store as" options={forms} chosen={draft.form} onChoose={onChoose} />
+      <RadioGroup legend="Store as" options={forms} chosen={draft.form} onChoose={onChoose} />
       {refused && (
         <p class="notice warning" role="alert">
           To edit this value as {forms[refused]} would change some of its bytes.

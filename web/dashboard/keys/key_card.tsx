@@ -4,15 +4,15 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
 import { commit, type Entry, readEntry } from "../api/store.ts";
-import { counted, grouped } from "../format.ts";
+import { countWithNoun, formatInteger } from "../format.ts";
 import { LeaseCountdown } from "../leases/countdown.tsx";
 import { covers } from "../permissions.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Dialog } from "../ui/dialog.tsx";
-import { Fact } from "../ui/fact.tsx";
-import { Loaded } from "../ui/loaded.tsx";
+import { LabeledValue } from "../ui/fact.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { RevisionTime } from "../ui/time.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
 import { Author } from "./author.tsx";
@@ -35,8 +35,8 @@ export function KeyCard({ name }: { readonly name: string }): JSX.Element {
   return (
     <Card id="key" title={<code>{nameOfKey(name)}</code>}>
       <p>
-        This key has {counted(sizeBytes, "byte")}. The dashboard opens keys of up to{" "}
-        {grouped(KEY_BYTES_MAX)}: use the client that wrote it, or <code>raftkv list</code>.
+        This key has {countWithNoun(sizeBytes, "byte")}. The dashboard opens keys of up to{" "}
+        {formatInteger(KEY_BYTES_MAX)}: use the client that wrote it, or <code>raftkv list</code>.
       </p>
     </Card>
   );
@@ -78,12 +78,12 @@ function OpenKey({ name }: { readonly name: string }): JSX.Element {
   );
   return (
     <Card id="key" title={<code>{nameOfKey(name)}</code>} controls={controls}>
-      <Loaded query={query}>
+      <QueryResult query={query}>
         {(entry) =>
           entry
             ? <EntryView name={name} entry={entry} />
             : <p class="quiet">This key does not exist{revision && " at this revision"}.</p>}
-      </Loaded>
+      </QueryResult>
       {hasDraft && !isEditing && (
         <p class="notice warning">You have an unsaved draft. Edit opens it.</p>
       )}
@@ -119,15 +119,20 @@ function EntryView({ name, entry }: { readonly name: string; readonly entry: Ent
     <>
       <ValueView name={name} entry={entry} />
       <dl>
-        <Fact name="Stored as">{ENCODINGS[encoding]}, {counted(bytes.length, "byte")}</Fact>
-        <Fact name="Version">{grouped(version)}</Fact>
-        <Fact name="Changed at" note={<RevisionTime revision={modRevision} prefix={name} />}>
-          revision {grouped(modRevision)}
-        </Fact>
+        <LabeledValue name="Stored as">
+          {ENCODINGS[encoding]}, {countWithNoun(bytes.length, "byte")}
+        </LabeledValue>
+        <LabeledValue name="Version">{formatInteger(version)}</LabeledValue>
+        <LabeledValue
+          name="Changed at"
+          note={<RevisionTime revision={modRevision} prefix={name} />}
+        >
+          revision {formatInteger(modRevision)}
+        </LabeledValue>
         {revision === undefined && (
-          <Fact name="Time to live" note={lease && `lease ${lease}`}>
+          <LabeledValue name="Time to live" note={lease && `lease ${lease}`}>
             {lease === null ? "unlimited" : <LeaseCountdown id={lease} />}
-          </Fact>
+          </LabeledValue>
         )}
       </dl>
     </>

@@ -4,9 +4,9 @@ import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";
 import type { FolderAnswer } from "@raftkv/core/api";
 import { read, scan } from "../api/store.ts";
-import { counted, size } from "../format.ts";
+import { countWithNoun, size } from "../format.ts";
 import { useSession } from "../session.ts";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { Pager } from "../ui/pager.tsx";
 import { type Query, useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { KeyTable } from "./key_table.tsx";
@@ -42,7 +42,7 @@ export function FolderList(): JSX.Element {
       ...folder,
     }));
   return (
-    <Loaded query={query}>
+    <QueryResult query={query}>
       {(page) => (
         <>
           <Total count={page.count} />
@@ -50,7 +50,7 @@ export function FolderList(): JSX.Element {
           <Pager previous={page.previous} next={page.next} />
         </>
       )}
-    </Loaded>
+    </QueryResult>
   );
 }
 
@@ -62,7 +62,7 @@ export function LargestList(): JSX.Element {
   const keys = present && "count" in present ? present.count : Infinity;
   const load = () => scan("sizes", { prefix, revision, delimiter, collapse: true });
   return (
-    <Loaded query={useScan(load, { key: [prefix, revision, delimiter], keys })}>
+    <QueryResult query={useScan(load, { key: [prefix, revision, delimiter], keys })}>
       {(page) => {
         const listed = page.folders.reduce((sum, { count }) => sum + count, page.items.length);
         return (
@@ -71,13 +71,13 @@ export function LargestList(): JSX.Element {
             <KeyTable {...page} totalBytes={page.memoryBytes} />
             {listed < page.count && (
               <p class="quiet">
-                Not listed: {counted(page.count - listed, "more key")} in smaller entries.
+                Not listed: {countWithNoun(page.count - listed, "more key")} in smaller entries.
               </p>
             )}
           </>
         );
       }}
-    </Loaded>
+    </QueryResult>
   );
 }
 
@@ -99,11 +99,11 @@ export function SearchList(): JSX.Element {
   };
   const load = () => scan("search", { ...fields, wholeKey: true, values: true, details: true });
   return (
-    <Loaded query={useQuery(load, { key: [fields], version: lastCommit })}>
+    <QueryResult query={useQuery(load, { key: [fields], version: lastCommit })}>
       {(page) => (
         <>
           <p class="quiet" role="status">
-            {counted(page.items.length, "match", "matches")}
+            {countWithNoun(page.items.length, "match", "matches")}
             {(page.next ?? page.previous) && " on this page"}
             {page.items.length === 0 && search.includes("*") && ". A * is not a wildcard."}
           </p>
@@ -111,7 +111,7 @@ export function SearchList(): JSX.Element {
           <Pager previous={page.previous} next={page.next} />
         </>
       )}
-    </Loaded>
+    </QueryResult>
   );
 }
 
@@ -119,7 +119,7 @@ function Total(
   { count, children }: { readonly count: number; readonly children?: ComponentChildren },
 ): JSX.Element {
   if (count === 0) return <p class="quiet">There are no keys here.</p>;
-  return <p class="quiet">{counted(count, "key")} in all{children}</p>;
+  return <p class="quiet">{countWithNoun(count, "key")} in all{children}</p>;
 }
 
 /**

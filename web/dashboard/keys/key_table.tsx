@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import type { FolderAnswer, FolderJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
-import { counted, duration, size } from "../format.ts";
+import { countWithNoun, duration, size } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "../ui/icon.tsx";
@@ -71,7 +71,7 @@ function Row({ entry, table }: { readonly entry: Entry; readonly table: TablePro
         </a>
       </td>
       <td>
-        {isKey ? <code>{printable(entry.preview ?? "")}</code> : counted(entry.count, "key")}
+        {isKey ? <code>{printable(entry.preview ?? "")}</code> : countWithNoun(entry.count, "key")}
       </td>
       <td class="number">{bytes !== undefined && size(bytes)}</td>
       <td class="number">

@@ -8,7 +8,7 @@ import { DELIMITERS, hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Form } from "../ui/form.tsx";
-import { Readable } from "../ui/readable.tsx";
+import { IfPrefixReadable } from "../ui/readable.tsx";
 import { DeleteFolder } from "./delete_folder.tsx";
 import { Editor } from "./editor.tsx";
 import { KeyCard } from "./key_card.tsx";
@@ -48,9 +48,9 @@ export function KeysPage(): JSX.Element {
       {showsPast && <PastBar onClose={() => setChoosingTime(false)} />}
       <div class={key === undefined ? "stack" : "columns wide-last"}>
         <Card id="folder" title={<Breadcrumbs />} controls={controls}>
-          <Readable>
+          <IfPrefixReadable>
             <Folder />
-          </Readable>
+          </IfPrefixReadable>
         </Card>
         <div class="stack">
           {key !== undefined && <KeyCard key={key} name={key} />}

@@ -20,7 +20,7 @@ const NAME_LENGTH_MAX = 300;
 
 /** Returns the display text of a full key, in Deno KV notation if it is a Deno KV key. */
 export function nameOfKey(key: string): string {
-  return shortened(denoKeyOf(key) === null ? distinct(key) : printKey(key), NAME_LENGTH_MAX);
+  return shortened(denoKeyOf(key) === null ? escapeInvisible(key) : printKey(key), NAME_LENGTH_MAX);
 }
 
 /**
@@ -28,7 +28,9 @@ export function nameOfKey(key: string): string {
  */
 export function nameOfPrefix(prefix: string): string {
   const isOfDeno = prefix.endsWith("/") && denoKeyOf(prefix.slice(0, -1)) !== null;
-  const name = isOfDeno ? `${printKey(prefix.slice(0, -1)).slice(0, -1)}, …]` : distinct(prefix);
+  const name = isOfDeno
+    ? `${printKey(prefix.slice(0, -1)).slice(0, -1)}, …]`
+    : escapeInvisible(prefix);
   return shortened(name, NAME_LENGTH_MAX);
 }
 
@@ -47,7 +49,7 @@ export function nameWithin(
   const database = databaseOf(prefix);
   if (denoKeyOf(isFolder ? key.slice(0, -1) : key) === null || (isFolder && !key.endsWith("/"))) {
     const parent = Math.max(folderOf(prefix).length, folderOf(prefix, delimiter).length);
-    return shortened(distinct(key.slice(parent) || key), NAME_LENGTH_MAX);
+    return shortened(escapeInvisible(key.slice(parent) || key), NAME_LENGTH_MAX);
   }
   const name = isFolder ? nameOfPrefix(key) : nameOfKey(key);
   return database === null ? name : name.slice(name.indexOf("["));
@@ -69,7 +71,7 @@ export function crumbsOf(
     const parts = end !== ends[0] ? undefined : denoKeyOf(prefix.slice(0, end - 1))?.parts;
     const name = parts
       ? printParts(parts.slice(-1)).slice(1, -1)
-      : distinct(prefix.slice(start, end));
+      : escapeInvisible(prefix.slice(start, end));
     crumbs.push({ prefix: prefix.slice(0, end), name: shortened(name, NAME_LENGTH_MAX) });
   }
   return crumbs;
@@ -128,14 +130,14 @@ export function prefixOfText(text: string): string {
  * Matches leading, trailing and repeated spaces, and characters that are invisible or look like a
  * space.
  */
-const UNSEEN = /^ | $| (?= )|[^\S ]|[\u00ad\u200b\u2060]/g;
+const INVISIBLE_CHARACTERS = /^ | $| (?= )|[^\S ]|[\u00ad\u200b\u2060]/g;
 
 /**
  * Returns a name for display. If it has invisible characters, which would make it look like another
  * name, it becomes a JSON string with escapes.
  */
-function distinct(name: string): string {
-  if (name.search(UNSEEN) < 0) return printable(name);
+function escapeInvisible(name: string): string {
+  if (name.search(INVISIBLE_CHARACTERS) < 0) return printable(name);
   const escape = (unseen: string) => `\\u${unseen.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return printableJson(name).replace(UNSEEN, escape);
+  return printableJson(name).replace(INVISIBLE_CHARACTERS, escape);
 }

@@ -2,8 +2,8 @@
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { MomentField, MomentForm } from "../changes/moment.tsx";
-import { grouped } from "../format.ts";
+import { HistoryPointField, HistoryPointForm } from "../changes/history_point.tsx";
+import { formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { RevisionTime } from "../ui/time.tsx";
@@ -22,21 +22,21 @@ export function PastBar({ onClose }: { readonly onClose: () => void }): JSX.Elem
   }, []);
   return (
     <div id="past" class={`card ${revision ? "warning" : ""}`}>
-      <MomentForm
+      <HistoryPointForm
         class="row"
-        onSubmit={async (_, revisionIn) => {
-          location.hash = hrefOf({ ...route, revision: await revisionIn("at") });
+        onSubmit={async (_, resolveRevision) => {
+          location.hash = hrefOf({ ...route, revision: await resolveRevision("at") });
         }}
       >
-        <MomentField label="Keys as of" name="at" />
+        <HistoryPointField label="Keys as of" name="at" />
         <button type="submit">Show</button>
         <Slider />
-      </MomentForm>
+      </HistoryPointForm>
       <p class="row">
         {revision !== undefined && (
           <>
             <b>The past, read-only</b>
-            <span>revision {grouped(revision)}</span>
+            <span>revision {formatInteger(revision)}</span>
             <RevisionTime revision={revision} prefix={prefix} />
             <a href={hrefOf({ page: "changes", prefix, from: revision })}>Changes since</a>
           </>

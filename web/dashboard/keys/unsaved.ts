@@ -4,12 +4,12 @@
 import { useState } from "preact/hooks";
 import { databaseOf } from "@raftkv/core/deno-kv";
 import type { Entry } from "../api/store.ts";
-import type { Source } from "./conversion.ts";
+import type { DraftSource } from "./conversion.ts";
 import { startOfKey } from "./names.ts";
 import { type Draft, draftOf } from "./value.ts";
 
 /** The key that is edited, or the folder of a new one. */
-export interface Subject {
+export interface EditTarget {
   readonly name: string;
   readonly isNew: boolean;
 }
@@ -22,7 +22,7 @@ export interface Edit {
   readonly base: Entry | null;
   /** The name of a new key. */
   readonly typedKey: string;
-  readonly source: Source;
+  readonly source: DraftSource;
   /** The text in the editor: `source` converted to the selected format. */
   readonly draft: Draft;
   readonly expiry?: string;
@@ -45,14 +45,14 @@ addEventListener("beforeunload", (event) => {
 });
 
 /** Whether this key, or a new key in this folder, has a draft that was neither saved nor cancelled. */
-export function isUnsaved(subject: Subject): boolean {
+export function isUnsaved(subject: EditTarget): boolean {
   return unsaved.has(idOf(subject));
 }
 
 /**
  * Resumes the unsaved draft for `subject`, or starts a new one from the key's current value `latest`.
  */
-export function useEdit(subject: Subject, latest: Entry | null): OpenEdit {
+export function useEdit(subject: EditTarget, latest: Entry | null): OpenEdit {
   const [id] = useState(idOf(subject));
   const [isResumed] = useState(unsaved.has(id));
   const [edit, setEdit] = useState(() => unsaved.get(id) ?? begin(subject, latest));
@@ -64,12 +64,12 @@ export function useEdit(subject: Subject, latest: Entry | null): OpenEdit {
   return { edit, isResumed, update, discard: () => unsaved.delete(id) };
 }
 
-function begin({ name }: Subject, base: Entry | null): Edit {
+function begin({ name }: EditTarget, base: Entry | null): Edit {
   const empty: Draft = { text: "", form: databaseOf(name) === null ? "text" : "deno" };
   const draft = base === null ? empty : draftOf(base, name);
   return { base, typedKey: startOfKey(name), source: { draft, stored: base }, draft };
 }
 
-function idOf({ name, isNew }: Subject): string {
+function idOf({ name, isNew }: EditTarget): string {
   return `${isNew ? "new" : "key"} ${name}`;
 }

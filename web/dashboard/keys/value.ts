@@ -30,7 +30,7 @@ export interface Draft {
    * The escapes in `text` that replace characters which an editor would change or hide, each paired
    * with the stored character. `parseDraft` substitutes them back.
    */
-  readonly standIns?: readonly (readonly [shown: string, stored: string])[];
+  readonly escapes?: readonly (readonly [shown: string, stored: string])[];
   /** The stored text, from which `parseDraft` restores the line endings. */
   readonly original?: string | undefined;
 }
@@ -42,7 +42,7 @@ export function formsOf(withDeno: boolean): Readonly<Partial<Record<ValueForm, s
 
 /** Returns the default display format for the value of a key. */
 export function formOf(value: Value, key: string): ValueForm {
-  return isOfDeno(value, key) ? "deno" : isBinary(value) ? "bytes" : value.encoding;
+  return isDenoKvValue(value, key) ? "deno" : isBinary(value) ? "bytes" : value.encoding;
 }
 
 /**
@@ -81,7 +81,7 @@ export function draftOf(value: Value, key: string): Draft {
   // numbers.
   const isExact = encoding !== "json" ||
     JSON.stringify(JSON.parse(decode(bytes))) === decode(bytes);
-  const form = isExact && isOfDeno(value, key) ? "deno" : encoding;
+  const form = isExact && isDenoKvValue(value, key) ? "deno" : encoding;
   if (form === "bytes") {
     const text = bytes.toHex().replace(
       /..(?!$)/g,
@@ -104,9 +104,9 @@ function draftOfText(stored: string): Draft {
 }
 
 function draftOfJson(stored: string): Draft {
-  const standIns = Array.from(new Set(stored), (each) => [printableJsonText(each), each] as const)
+  const escapes = Array.from(new Set(stored), (each) => [printableJsonText(each), each] as const)
     .filter(([shown, character]) => shown !== character && !stored.includes(shown));
-  return { text: printableJsonText(indent(stored)), form: "json", standIns };
+  return { text: printableJsonText(indent(stored)), form: "json", escapes };
 }
 
 /**
@@ -115,9 +115,9 @@ function draftOfJson(stored: string): Draft {
  * @throws {SyntaxError} if the text is not valid in the draft's format
  */
 export function parseDraft(
-  { text: typed, form: encoding, standIns = [], original = "" }: Draft,
+  { text: typed, form: encoding, escapes = [], original = "" }: Draft,
 ): Value {
-  const text = standIns.reduce(
+  const text = escapes.reduce(
     (all, [shown, stored]) => all.replaceAll(shown, stored),
     withLineEndsOf(original, typed),
   );
@@ -145,7 +145,7 @@ export function valueFields({ bytes, encoding }: Value): string {
   return `"value":${encoding === "json" ? decode(bytes) : JSON.stringify(decode(bytes))}`;
 }
 
-function isOfDeno(value: Value, key: string): boolean {
+function isDenoKvValue(value: Value, key: string): boolean {
   return denoKeyOf(key) !== null && displayForDeno(value, 0) !== null;
 }
 

@@ -3,8 +3,8 @@
 import type { JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Entry } from "../api/store.ts";
-import { grouped, shortened } from "../format.ts";
-import { Choice } from "../ui/form.tsx";
+import { formatInteger, shortened } from "../format.ts";
+import { RadioGroup } from "../ui/form.tsx";
 import { LINE_BYTES, SHORT_LINE_BYTES } from "./hexdump.ts";
 import { display, formOf, formsOf, type ValueForm } from "./value.ts";
 
@@ -25,7 +25,7 @@ export function ValueView(
   );
   return (
     <>
-      <Choice
+      <RadioGroup
         legend="Show as"
         options={formsOf(usual === "deno")}
         chosen={form}
@@ -34,7 +34,9 @@ export function ValueView(
       <pre tabIndex={0} class={form}>{shortened(text, SHOWN_LENGTH_MAX)}</pre>
       {text.length > SHOWN_LENGTH_MAX && (
         <p class="row">
-          <span class="quiet">These are the first {grouped(SHOWN_LENGTH_MAX)} characters.</span>
+          <span class="quiet">
+            These are the first {formatInteger(SHOWN_LENGTH_MAX)} characters.
+          </span>
           <button type="button" onClick={() => download(entry)}>Download the stored bytes</button>
         </p>
       )}

@@ -2,13 +2,13 @@
 
 import type { JSX } from "preact";
 import { read } from "../api/store.ts";
-import { grouped } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { nameOfKey } from "../keys/names.ts";
 import { covers } from "../permissions.ts";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { Pager } from "../ui/pager.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { Countdown, useLease } from "./countdown.tsx";
@@ -30,7 +30,7 @@ function LeasesCard(): JSX.Element {
   const load = () => read("leases", { after, limit: 20 });
   return (
     <Card id="lease-list" title="Leases">
-      <Loaded query={useQuery(load, { key: [after], version: tick })}>
+      <QueryResult query={useQuery(load, { key: [after], version: tick })}>
         {({ leases, more }) => (
           <>
             {leases.length === 0
@@ -54,7 +54,7 @@ function LeasesCard(): JSX.Element {
             <Pager next={more ? leases.at(-1)! : null} />
           </>
         )}
-      </Loaded>
+      </QueryResult>
     </Card>
   );
 }
@@ -71,7 +71,7 @@ function Row({ id }: { readonly id: string }): JSX.Element {
             <code>{nameOfKey(first)}</code>
           </a>
         )}
-        {others.length > 0 && <small>and {grouped(others.length)} more</small>}
+        {others.length > 0 && <small>and {formatInteger(others.length)} more</small>}
       </td>
       <td>
         <Countdown lease={lease} />

@@ -4,17 +4,17 @@ import type { JSX } from "preact";
 import type { KeyJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import { read, readEntry } from "../api/store.ts";
-import { grouped } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { Author } from "../keys/author.tsx";
 import { display } from "../keys/value.ts";
 import { coveredParts } from "../permissions.ts";
 import { hrefOf, hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { LeaseCountdown } from "./countdown.tsx";
-import { type Queue, QUEUE_PREFIXES, queuesOf } from "./queues.ts";
+import { type LockOrElection, locksAndElectionsOf, QUEUE_PREFIXES } from "./queues.ts";
 
 /** Maximum number of locks and elections to list, since each row polls its lease separately. */
 const ROWS_MAX = 25;
@@ -27,7 +27,7 @@ export function LocksCard(): JSX.Element {
   const load = async () => (await Promise.all(prefixes.map(readQueues))).flat();
   return (
     <Card id="locks" title="Locks and elections">
-      <Loaded query={useStoreQuery(load, { key: prefixes })}>
+      <QueryResult query={useStoreQuery(load, { key: prefixes })}>
         {(queues) =>
           queues.length === 0 ? <p class="quiet">Nobody holds a lock that you may read.</p> : (
             <>
@@ -54,12 +54,12 @@ export function LocksCard(): JSX.Element {
               )}
             </>
           )}
-      </Loaded>
+      </QueryResult>
     </Card>
   );
 }
 
-function Row({ kind, name, holder, waiting }: Queue): JSX.Element {
+function Row({ kind, name, holder, waiting }: LockOrElection): JSX.Element {
   const { key, lease, createRevision, modRevision } = holder;
   const { value: entry } = useQuery(() => readEntry(key), { key: [key], version: modRevision });
   const value = entry
@@ -76,8 +76,8 @@ function Row({ kind, name, holder, waiting }: Queue): JSX.Element {
         <a href={hrefOfKey(key)}>{isAnonymous ? `lease ${lease ?? "missing"}` : value}</a>
         <Author name={key} modRevision={modRevision} />
       </td>
-      <td data-title="Token">{grouped(createRevision)}</td>
-      <td data-title="Waiting">{grouped(waiting)}</td>
+      <td data-title="Token">{formatInteger(createRevision)}</td>
+      <td data-title="Waiting">{formatInteger(waiting)}</td>
       <td data-title="Time left">{lease && <LeaseCountdown id={lease} />}</td>
     </tr>
   );
@@ -87,14 +87,14 @@ function Row({ kind, name, holder, waiting }: Queue): JSX.Element {
  * Reads the locks or elections under a prefix, page by page, until the first `ROWS_MAX` have all
  * their keys.
  */
-async function readQueues(prefix: string): Promise<Queue[]> {
+async function readQueues(prefix: string): Promise<LockOrElection[]> {
   const keys: KeyJson[] = [];
   let cursor: string | undefined;
   for (;;) {
     const page = await read("range", { prefix, cursor, keysOnly: true, limit: 1_000 });
     if (!("items" in page)) return [];
     keys.push(...page.items);
-    const queues = queuesOf(keys);
+    const queues = locksAndElectionsOf(keys);
     if (page.cursor === null || queues.length > ROWS_MAX) return queues;
     cursor = page.cursor;
   }

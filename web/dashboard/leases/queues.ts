@@ -6,7 +6,7 @@ import type { KeyJson } from "@raftkv/core/api";
 export const QUEUE_PREFIXES: readonly string[] = ["raftkv/locks/", "raftkv/elections/"];
 
 /** A lock or an election, with its current holder and the number of clients that wait for it. */
-export interface Queue {
+export interface LockOrElection {
   readonly kind: "lock" | "election";
   readonly name: string;
   /** The key of the holder, which is the oldest key. Its `createRevision` is the fencing token. */
@@ -19,7 +19,7 @@ export interface Queue {
  * Groups the keys under `QUEUE_PREFIXES` by lock or election. Keys that are not in a subfolder are
  * ignored.
  */
-export function queuesOf(keys: readonly KeyJson[]): Queue[] {
+export function locksAndElectionsOf(keys: readonly KeyJson[]): LockOrElection[] {
   const folders = Map.groupBy(keys, ({ key }) => /^raftkv\/(\w+\/[^/]*)\//.exec(key)?.[1]);
   return [...folders].flatMap(([folder, queue]) => {
     if (folder === undefined) return [];

@@ -9,12 +9,12 @@ import {
   type QueueMessage,
   type QueueState,
 } from "@raftkv/denokv/queues/internal";
-import { counted } from "../format.ts";
+import { countWithNoun } from "../format.ts";
 import { covers } from "../permissions.ts";
 import { hrefOf, hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useAction } from "../ui/use_action.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
@@ -63,7 +63,7 @@ export function FailedCard({ queue }: { readonly queue: QueueState }): JSX.Eleme
     >
       <div role="status">{result && <p class="notice">{result}</p>}</div>
       {outcome}
-      <Loaded query={useStoreQuery(load, { key: [database, after] })}>
+      <QueryResult query={useStoreQuery(load, { key: [database, after] })}>
         {({ messages, next }) => (
           <>
             {messages.length === 0 && (
@@ -86,7 +86,7 @@ export function FailedCard({ queue }: { readonly queue: QueueState }): JSX.Eleme
             <PageLinks database={database} next={next} />
           </>
         )}
-      </Loaded>
+      </QueryResult>
       {asked && (
         <FailedChangeDialog
           change={asked}
@@ -129,7 +129,7 @@ function Message({ message, mayChange, onRetry, onDiscard }: {
               <Time ms={timeMs} /> ·{" "}
             </>
           )}
-          {counted(attempts, "attempt")} · <a href={hrefOfKey(key)}>{id}</a>
+          {countWithNoun(attempts, "attempt")} · <a href={hrefOfKey(key)}>{id}</a>
           {!isRetryable && " · no listener can read it"}
         </small>
       </div>

@@ -7,7 +7,7 @@ import {
   type FailedSelection,
   retryFailed,
 } from "@raftkv/denokv/queues/internal";
-import { counted, grouped } from "../format.ts";
+import { countWithNoun, formatInteger } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { useBulk } from "../ui/use_bulk.tsx";
@@ -30,9 +30,9 @@ export async function apply(
   const work = verb === "Retry" ? retryFailed : discardFailed;
   const { changed, gone, unreadable } = await work(QUEUE_STORE, selection, options);
   return [
-    `${verb === "Retry" ? "Retried" : "Discarded"} ${counted(changed, "message")}.`,
-    gone > 0 && `Skipped ${grouped(gone)} that had expired or had already been handled.`,
-    unreadable > 0 && `Skipped ${grouped(unreadable)} that no listener can read.`,
+    `${verb === "Retry" ? "Retried" : "Discarded"} ${countWithNoun(changed, "message")}.`,
+    gone > 0 && `Skipped ${formatInteger(gone)} that had expired or had already been handled.`,
+    unreadable > 0 && `Skipped ${formatInteger(unreadable)} that no listener can read.`,
   ].filter(Boolean).join(" ");
 }
 
@@ -50,7 +50,7 @@ export function FailedChangeDialog({ change, onResult, onClose }: {
   const { options, progress } = useBulk(verb === "Retry" ? "retried" : "discarded", "message");
   return (
     <Dialog
-      title={`${verb} ${counted(count, "failed message")} of ${database}?`}
+      title={`${verb} ${countWithNoun(count, "failed message")} of ${database}?`}
       verb={verb}
       change={async () => void onResult(await apply(change, { ...options, dateMs: timeMs }))}
       onClose={onClose}

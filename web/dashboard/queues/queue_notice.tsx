@@ -1,7 +1,7 @@
 // The line about failing or stuck queues on the page of the cluster.
 
 import type { JSX } from "preact";
-import { counted, duration } from "../format.ts";
+import { countWithNoun, duration } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "../ui/icon.tsx";
@@ -10,24 +10,28 @@ import { isStuck, useQueues } from "./use_queues.ts";
 /** Shows a warning if any queue has failed messages, or a ready message that has waited too long. */
 export function QueueNotice(): JSX.Element | null {
   const { timeMs } = useSession().node;
-  const troubled = (useQueues().value?.states ?? [])
+  const needingAttention = (useQueues().value?.states ?? [])
     .filter((queue) => queue.failed > 0 || isStuck(queue, timeMs));
-  const first = troubled.find(({ failed }) => failed > 0) ?? troubled[0];
+  const first = needingAttention.find(({ failed }) => failed > 0) ?? needingAttention[0];
   if (first === undefined) return null;
   const agoOf = (times: (number | null)[]) =>
     duration(timeMs - Math.min(...times.map((each) => each ?? timeMs)));
-  const failed = troubled.reduce((sum, { failed }) => sum + failed, 0);
-  const failedAgo = agoOf(troubled.map(({ failedSinceMs }) => failedSinceMs));
+  const failed = needingAttention.reduce((sum, { failed }) => sum + failed, 0);
+  const failedAgo = agoOf(needingAttention.map(({ failedSinceMs }) => failedSinceMs));
   const facts = [
-    failed > 0 && `${counted(failed, "message")} failed, the first ${failedAgo} ago.`,
-    troubled.some((queue) => isStuck(queue, timeMs)) &&
-    `A message has waited for ${agoOf(troubled.map(({ readySinceMs }) => readySinceMs))}.`,
+    failed > 0 && `${countWithNoun(failed, "message")} failed, the first ${failedAgo} ago.`,
+    needingAttention.some((queue) => isStuck(queue, timeMs)) &&
+    `A message has waited for ${agoOf(needingAttention.map(({ readySinceMs }) => readySinceMs))}.`,
   ].filter((fact) => fact !== false);
   return (
     <p id="queue-notice" class="notice warning inline">
       <Icon name="warning" />
       <span>
-        <b>{troubled.length === 1 ? `Queue ${first.database}` : `${troubled.length} queues`}:</b>
+        <b>
+          {needingAttention.length === 1
+            ? `Queue ${first.database}`
+            : `${needingAttention.length} queues`}:
+        </b>
         {` ${facts.join(" ")} `}
         <a href={hrefOf({ page: "queues", database: first.database })}>Show the messages</a>
       </span>

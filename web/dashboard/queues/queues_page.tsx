@@ -3,12 +3,12 @@
 import type { JSX } from "preact";
 import { oldestWaiting, type QueueState } from "@raftkv/denokv/queues/internal";
 import { useState } from "preact/hooks";
-import { duration, grouped } from "../format.ts";
+import { duration, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Icon } from "../ui/icon.tsx";
-import { Loaded } from "../ui/loaded.tsx";
+import { QueryResult } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { FailedCard } from "./failed_card.tsx";
@@ -16,7 +16,8 @@ import { isStuck, QUEUE_STORE, useQueues } from "./use_queues.ts";
 
 /** Shows the queues that the token may read. */
 export function QueuesPage(): JSX.Element {
-  return <Loaded query={useQueues()}>{({ states }) => <Queues queues={states} />}</Loaded>;
+  return <QueryResult query={useQueues()}>{({ states }) => <Queues queues={states} />}
+  </QueryResult>;
 }
 
 function Queues({ queues }: { readonly queues: readonly QueueState[] }): JSX.Element {
@@ -68,14 +69,14 @@ function Row(
   const { timeMs } = useSession().node;
   const { database, ready, readySinceMs, running, delayed, failed } = queue;
   const cells = [
-    { text: grouped(ready) },
+    { text: formatInteger(ready) },
     {
       text: readySinceMs === null ? "–" : duration(timeMs - readySinceMs),
       isMarked: isStuck(queue, timeMs),
     },
-    { text: grouped(running) },
-    { text: grouped(delayed) },
-    { text: grouped(failed), isMarked: failed > 0 },
+    { text: formatInteger(running) },
+    { text: formatInteger(delayed) },
+    { text: formatInteger(failed), isMarked: failed > 0 },
   ];
   return (
     <tr aria-current={isOpen}>
@@ -103,7 +104,7 @@ function OldestCard({ queue }: { readonly queue: QueueState }): JSX.Element {
   const load = () => oldestWaiting(QUEUE_STORE, database, { dateMs: timeMs });
   return (
     <Card id="oldest" title={`Oldest ready message of ${database}`}>
-      <Loaded query={useQuery(load, { key: [database], version: readySinceMs })}>
+      <QueryResult query={useQuery(load, { key: [database], version: readySinceMs })}>
         {(message) =>
           message && (
             <>
@@ -121,7 +122,7 @@ function OldestCard({ queue }: { readonly queue: QueueState }): JSX.Element {
               <pre tabIndex={0}>{message.value}</pre>
             </>
           )}
-      </Loaded>
+      </QueryResult>
     </Card>
   );
 }

@@ -26,7 +26,7 @@ export const QUEUE_STORE: QueueStore = {
 export interface Queues {
   readonly states: readonly QueueState[];
   /** The earliest time for the next poll, as a value of `performance.now()`. */
-  readonly restUntilMs: number;
+  readonly nextPollMs: number;
 }
 
 /**
@@ -36,11 +36,11 @@ export interface Queues {
 export function useQueues(): Query<Queues> {
   const { node: { permissions, revision, timeMs }, tick } = useSession();
   const load = async (previous?: Queues): Promise<Queues> => {
-    const restMs = (previous?.restUntilMs ?? 0) - performance.now();
+    const restMs = (previous?.nextPollMs ?? 0) - performance.now();
     await new Promise((resolve) => setTimeout(resolve, restMs));
     const startMs = performance.now();
     const states = await listQueues(QUEUE_STORE, { readable: permissions.read, dateMs: timeMs });
-    return { states, restUntilMs: startMs + 5 * (performance.now() - startMs) };
+    return { states, nextPollMs: startMs + 5 * (performance.now() - startMs) };
   };
   // A delayed message becomes due without a write.
   return useQuery(load, { version: `${revision} ${Math.floor(tick / 5)}` });

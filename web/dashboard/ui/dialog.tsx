@@ -34,7 +34,7 @@ export function Dialog(
     onCancel?.();
     close();
   }
-  const { run, dropRepeat, outcome } = useAction(staysOpen ? undefined : close);
+  const { run, hideRetry, outcome } = useAction(staysOpen ? undefined : close);
   useLayoutEffect(() => dialog.current?.showModal(), []);
   return (
     <dialog
@@ -42,7 +42,7 @@ export function Dialog(
       class={fillsWindow ? "full" : undefined}
       aria-label={title}
       onClose={onClose}
-      onInput={dropRepeat}
+      onInput={hideRetry}
       onKeyDown={preventImplicitSubmission}
     >
       <Form class="stack" onSubmit={(fields) => change && run((key) => change(key, fields))}>

@@ -3,7 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 
 /** Shows a value under its name, and a note below it. */
-export function Fact({ name, note, children }: {
+export function LabeledValue({ name, note, children }: {
   readonly name: string;
   readonly note?: ComponentChildren;
   readonly children: ComponentChildren;

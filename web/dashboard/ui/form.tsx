@@ -26,7 +26,7 @@ export function Form({ onSubmit, ...props }: {
 }
 
 /** A group of radio buttons. `options` maps each value to its label. */
-export function Choice<Option extends string>({ legend, options, chosen, onChoose }: {
+export function RadioGroup<Option extends string>({ legend, options, chosen, onChoose }: {
   readonly legend: string;
   readonly options: Readonly<Partial<Record<Option, string>>>;
   readonly chosen: Option;
@@ -51,8 +51,8 @@ export function Choice<Option extends string>({ legend, options, chosen, onChoos
   );
 }
 
-/** A group of checkboxes. A form can have only one such group, which {@linkcode checkedIn} reads. */
-export function Checks({ legend, options, checked = [] }: {
+/** A group of checkboxes. A form can have only one, which {@linkcode checkedOptionsOf} reads. */
+export function CheckboxGroup({ legend, options, checked = [] }: {
   readonly legend: string;
   readonly options: readonly string[];
   readonly checked?: readonly string[];
@@ -71,13 +71,14 @@ export function Checks({ legend, options, checked = [] }: {
 }
 
 /** Returns the options that are checked in a form. */
-export function checkedIn(fields: FormFields): string[] {
+export function checkedOptionsOf(fields: FormFields): string[] {
   return Object.keys(fields).filter((name) => name.startsWith(CHECK))
     .map((name) => name.slice(CHECK.length));
 }
 
 /**
- * An input for a duration with its unit. A form can have only one, which {@linkcode secondsIn} reads.
+ * An input for a duration with its unit. A form can have only one, which {@linkcode
+ * durationSecondsOf} reads.
  */
 export function DurationField({ label }: { readonly label: string }): JSX.Element {
   return (
@@ -95,7 +96,7 @@ export function DurationField({ label }: { readonly label: string }): JSX.Elemen
 /**
  * Returns the seconds entered in a form's {@linkcode DurationField}; undefined if the form has none.
  */
-export function secondsIn({ amount, unit = "" }: FormFields): number | undefined {
+export function durationSecondsOf({ amount, unit = "" }: FormFields): number | undefined {
   return amount === undefined ? undefined : Number(amount) * UNIT_SECONDS[unit]!;
 }
 

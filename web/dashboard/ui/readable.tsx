@@ -11,7 +11,7 @@ import { Icon } from "./icon.tsx";
  * Shows its children if the user may read the prefix in the URL, and otherwise links to the readable
  * prefixes.
  */
-export function Readable(
+export function IfPrefixReadable(
   { children }: { readonly children: ComponentChildren },
 ): ComponentChildren {
   const { route, node: { permissions: { read } } } = useSession();

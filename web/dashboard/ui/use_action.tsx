@@ -18,7 +18,7 @@ export interface Action {
    * Hides "Repeat safely". Call it when the user edits the form, since a retry would send the old
    * input.
    */
-  readonly dropRepeat: () => void;
+  readonly hideRetry: () => void;
   /** An element that shows the progress or the error of the last change. */
   readonly outcome: JSX.Element;
 }
@@ -69,7 +69,7 @@ export function useAction(onDone: () => void = () => {}): Action {
       // `randomUUID` exists only over TLS and on localhost.
       if (!isRunning) attempt(change, crypto.getRandomValues(new Uint32Array(4)).join("-"));
     },
-    dropRepeat: () => setMayRepeat(false),
+    hideRetry: () => setMayRepeat(false),
     outcome: (
       <div role="status">
         {isRunning && <p class="quiet">Waiting for a majority…</p>}

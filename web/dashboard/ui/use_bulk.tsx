@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { BulkOptions } from "@raftkv/client/bulk";
-import { counted } from "../format.ts";
+import { countWithNoun } from "../format.ts";
 
 /**
  * Returns the options for a bulk operation, which abort it when the component unmounts, and an
@@ -18,6 +18,8 @@ export function useBulk(
   useEffect(() => () => controller.abort(), []);
   return {
     options: { signal: controller.signal, onProgress },
-    progress: keys === 0 ? null : <p class="quiet">{counted(keys, noun)} {participle} so far.</p>,
+    progress: keys === 0
+      ? null
+      : <p class="quiet">{countWithNoun(keys, noun)} {participle} so far.</p>,
   };
 }

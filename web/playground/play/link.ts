@@ -2,10 +2,10 @@
 // frame and its digest. web/playground/README.md lists the fields.
 
 import { NODES_MAX } from "../run/actions.ts";
-import { FRAMES_MAX, type Move, type Recording, Run } from "../run/run.ts";
+import { FRAMES_MAX, type Recording, Run, type UserMove } from "../run/run.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { BUGS, storyOf } from "../scenarios/bugs.ts";
-import { led } from "../scenarios/conditions.ts";
+import { BUGS, bugScenarioOf } from "../scenarios/bugs.ts";
+import { clusterWithLeader } from "../scenarios/conditions.ts";
 import { FIRST_LESSON, LESSONS } from "../scenarios/lessons.ts";
 import { whatIf } from "../scenarios/what_if.ts";
 import { Player } from "./player.ts";
@@ -32,7 +32,7 @@ export interface Session {
   readonly hasDiverged: boolean;
 }
 
-type Opened = Pick<Session, "story"> & { readonly recording: Recording };
+type OpenedRun = Pick<Session, "story"> & { readonly recording: Recording };
 
 /**
  * Simulates the run that a URL fragment describes, and positions the player at the requested frame.
@@ -86,14 +86,16 @@ function renameLesson(fields: URLSearchParams): void {
   fields.set("lesson", namesEvent ? "log" : FIRST_LESSON);
 }
 
-function openScenario(kind: Session["kind"], fields: URLSearchParams): Opened {
+function openScenario(kind: Session["kind"], fields: URLSearchParams): OpenedRun {
   const story = scenarioOf(kind, fields);
   return { story, recording: new Run(story, fields.getAll("do").map(parseMove)) };
 }
 
 function scenarioOf(kind: Session["kind"], fields: URLSearchParams): Scenario {
   if (kind === "lesson") return LESSONS.get(keyOf(fields, kind, LESSONS))!;
-  if (kind === "bug") return storyOf(keyOf(fields, kind, BUGS), { isFixed: fields.has("fixed") });
+  if (kind === "bug") {
+    return bugScenarioOf(keyOf(fields, kind, BUGS), { isFixed: fields.has("fixed") });
+  }
   if (kind === "from") return whatIf(fields.get(kind)!, fields.get("stop"));
   const size = integerOf(fields, "nodes") ?? 5;
   if (size < 1 || size > NODES_MAX) {
@@ -103,12 +105,12 @@ function scenarioOf(kind: Session["kind"], fields: URLSearchParams): Scenario {
     title: "Try to lose a write",
     intro:
       "These nodes run the Raft code of RaftKV on a simulated network and disks. They store one value, x. Write it, break something, and go back in time to try again.",
-    setup: led(size),
+    setup: clusterWithLeader(size),
     steps: [],
   };
 }
 
-async function openSeed(fields: URLSearchParams): Promise<Opened> {
+async function openSeed(fields: URLSearchParams): Promise<OpenedRun> {
   const seed = integerOf(fields, "seed")!;
   const options = {
     without: fields.get("without")?.split(",") ?? [],
@@ -121,7 +123,7 @@ async function openSeed(fields: URLSearchParams): Promise<Opened> {
   return { recording, story: { title, intro: `${report.plan}.`, steps: [] } };
 }
 
-function parseMove(text: string): Move {
+function parseMove(text: string): UserMove {
   const [, frame, afterMs, action] = /^(\d+) (\d{1,5}) (.+)$/.exec(text) ?? [];
   if (action === undefined || Number(frame) >= FRAMES_MAX) {
     throw new RangeError(`"${text}" is not a valid move: Expected "EVENT MS ACTION"`);

@@ -25,7 +25,7 @@ export class Player extends EventTarget {
   /**
    * Real milliseconds for which playback still holds the current frame before virtual time continues.
    */
-  #restMs = 0;
+  #holdMs = 0;
   /**
    * `waiting` means that playback has not started or has reached the end of a step; a user action
    * then resumes it. `paused` means that the user stopped it; it then stays stopped.
@@ -143,10 +143,10 @@ export class Player extends EventTarget {
     const start = this.#index;
     const step = this.recording.stepEnds.findIndex((end) => end > start);
     for (let leftMs = realMs * this.#speed * (this.#stepSpeeds[step] ?? 1); this.isPlaying;) {
-      const restedMs = Math.min(leftMs, this.#restMs);
-      this.#restMs -= restedMs;
-      leftMs -= restedMs;
-      if (this.#restMs > 0) break;
+      const heldMs = Math.min(leftMs, this.#holdMs);
+      this.#holdMs -= heldMs;
+      leftMs -= heldMs;
+      if (this.#holdMs > 0) break;
       const next = this.recording.frameAt(this.#index + 1);
       if (next === undefined) return this.#changed("waiting");
       const pace = paceOf(this.frame);
@@ -158,7 +158,7 @@ export class Player extends EventTarget {
       leftMs -= neededMs;
       this.#moveTo(this.#index + 1);
       if (this.recording.stepEnds.includes(this.#index)) this.#state = "waiting";
-      else this.#restMs = restMsOf(this.frame);
+      else this.#holdMs = holdMsOf(this.frame);
     }
     this.dispatchEvent(new Event(this.#index === start ? "tick" : "change"));
   }
@@ -167,7 +167,7 @@ export class Player extends EventTarget {
     this.recording.frameAt(index);
     this.#index = Math.max(0, Math.min(index, this.recording.frames.length - 1));
     this.#nowMs = this.frame.atMs;
-    this.#restMs = 0;
+    this.#holdMs = 0;
     this.#branch.reveal(this.#index);
   }
 
@@ -180,7 +180,7 @@ export class Player extends EventTarget {
 /** Real milliseconds in which a message crosses the picture. */
 const CROSSING_MS = { notable: 650, routine: 220 };
 
-const REST_MS = 700;
+const HOLD_MS = 700;
 const SYNCING_PACE = 0.03;
 const IDLE_PACE = 0.25;
 
@@ -202,7 +202,7 @@ function paceOf(frame: Frame): number {
 /** Returns the real milliseconds that playback takes from the first of these frames to the last. */
 function playingMsOf(frames: readonly Frame[]): number {
   return frames.slice(0, -1).reduce(
-    (sum, frame, at) => sum + restMsOf(frame) + (frames[at + 1]!.atMs - frame.atMs) / paceOf(frame),
+    (sum, frame, at) => sum + holdMsOf(frame) + (frames[at + 1]!.atMs - frame.atMs) / paceOf(frame),
     0,
   );
 }
@@ -211,6 +211,6 @@ function playingMsOf(frames: readonly Frame[]): number {
  * Returns how many real milliseconds playback holds a frame with an action or a violation. These take
  * no virtual time, and would otherwise flash by.
  */
-function restMsOf({ notes }: Frame): number {
-  return notes.some(({ kind }) => kind === "action" || kind === "violation") ? REST_MS : 0;
+function holdMsOf({ notes }: Frame): number {
+  return notes.some(({ kind }) => kind === "action" || kind === "violation") ? HOLD_MS : 0;
 }

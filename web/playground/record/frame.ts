@@ -9,7 +9,7 @@ export interface Frame {
   /** Virtual time in milliseconds. */
   readonly atMs: number;
   readonly nodes: readonly NodeView[];
-  readonly flights: readonly Flight[];
+  readonly flights: readonly InFlightMessage[];
   /** The network links that are cut or slow, with one item per direction. */
   readonly links: readonly LinkFault[];
   readonly requests: readonly ClientRequest[];
@@ -41,7 +41,7 @@ export interface NodeView {
   /** Start and end of the election timeout in virtual time; null unless the node may campaign. */
   readonly timer: { readonly fromMs: number; readonly toMs: number } | null;
   /** The node's value of `x`. Null before the first write, and in the replay of a simulator seed. */
-  readonly copy: Copy | null;
+  readonly copy: SavedValue | null;
   /** The last entries of the log. */
   readonly entries: readonly EntryView[];
   readonly baseIndex: number;
@@ -59,7 +59,7 @@ export interface NodeView {
 }
 
 /** A node's copy of `x`: the last write that it has on disk, or knows to be committed. */
-export interface Copy {
+export interface SavedValue {
   readonly label: string;
   /** Whether the node has learnt that the write is committed, also before a restart. */
   readonly isCommitted: boolean;
@@ -77,7 +77,7 @@ export interface EntryView {
 }
 
 /** A message in the network. */
-export interface Flight {
+export interface InFlightMessage {
   readonly id: number;
   readonly from: string;
   readonly to: string;

@@ -6,24 +6,29 @@ import type { NodeView, Note } from "./frame.ts";
 import { entriesName, listOf } from "./wording.ts";
 
 /** One node's state before and after an event, and the messages that it received and sent in it. */
-export interface Cycle {
+export interface NodeEvent {
   readonly before: NodeView;
   readonly after: NodeView;
   readonly received: { readonly from: string; readonly message: Message } | undefined;
   readonly sent: readonly Message[];
 }
 
-type Findings = Generator<readonly [rule: RuleId, predicate: string]>;
+type Explanations = Generator<readonly [rule: RuleId, predicate: string]>;
 
 /** Returns a sentence and the Raft rule for each notable thing that a node did in an event. */
-export function narrate(cycle: Cycle): Note[] {
+export function narrate(cycle: NodeEvent): Note[] {
   const { before, after } = cycle;
   if (before.role === "down" || after.role === "down") return [];
-  return [...roleChanges(cycle), ...answers(cycle), ...logChanges(cycle), ...memberChanges(cycle)]
+  return [
+    ...roleChanges(cycle),
+    ...votesAndRejections(cycle),
+    ...logChanges(cycle),
+    ...memberChanges(cycle),
+  ]
     .map(([rule, predicate]) => ({ kind: "protocol", rule, text: `${after.id} ${predicate}.` }));
 }
 
-function* roleChanges({ before, after, received }: Cycle): Findings {
+function* roleChanges({ before, after, received }: NodeEvent): Explanations {
   const { role, term } = after;
   if (role === before.role && term === before.term) {
     if (before.leaderId === null || after.leaderId !== null || after.timer === null) return;
@@ -47,7 +52,7 @@ function* roleChanges({ before, after, received }: Cycle): Findings {
   }
 }
 
-function* answers({ before, after, received, sent }: Cycle): Findings {
+function* votesAndRejections({ before, after, received, sent }: NodeEvent): Explanations {
   if (received === undefined) return;
   const { from, message } = received;
   if (sent.some(({ type }) => type === "append_rejected") && "previous" in message) {
@@ -76,7 +81,7 @@ function* answers({ before, after, received, sent }: Cycle): Findings {
   }
 }
 
-function* logChanges({ before, after }: Cycle): Findings {
+function* logChanges({ before, after }: NodeEvent): Explanations {
   const { snapshotIndex, durableIndex, commitIndex, lastIndex } = after;
   if (snapshotIndex > before.snapshotIndex) {
     yield snapshotIndex > before.appliedIndex
@@ -111,7 +116,7 @@ function* logChanges({ before, after }: Cycle): Findings {
   }
 }
 
-function* memberChanges({ before, after }: Cycle): Findings {
+function* memberChanges({ before, after }: NodeEvent): Explanations {
   if (after.role === "learner" && before.role !== "learner") yield ["M-5", "joins as a learner"];
   if (after.role !== "leader" || after.votersOutgoing.length === before.votersOutgoing.length) {
     return;

@@ -3,7 +3,7 @@
 import { decodeConfiguration } from "@raftkv/core/codec";
 import { type Entry, isJoint, isVoter } from "@raftkv/core/raft";
 import type { SimulatedNode } from "@raftkv/sim/cluster";
-import type { Copy, DiskFault, EntryView, NodeView } from "./frame.ts";
+import type { DiskFault, EntryView, NodeView, SavedValue } from "./frame.ts";
 
 /** Number of entries that a frame keeps of each log. */
 export const ENTRIES_MAX = 24;
@@ -73,7 +73,7 @@ function copyOf(
   node: SimulatedNode<unknown>,
   { entries, durableIndex, commitIndex }: Omit<NodeView, "copy">,
   { before, labels: { appliedOf } }: ViewOptions,
-): Copy | null {
+): SavedValue | null {
   if (appliedOf === undefined) return null;
   const known = before?.copy?.isCommitted ? before.copy : null;
   const write = entries.findLast(({ kind, index }) =>

@@ -6,13 +6,13 @@ import type { BaseCluster, Packet } from "@raftkv/sim/cluster";
 import type {
   ClientRequest,
   DiskFault,
-  Flight,
   Frame,
+  InFlightMessage,
   LinkFault,
   NodeView,
   Note,
 } from "./frame.ts";
-import { type Cycle, narrate } from "./narration.ts";
+import { narrate, type NodeEvent } from "./narration.ts";
 import { type Labels, viewOf } from "./node_view.ts";
 import { messageNames } from "./wording.ts";
 
@@ -20,9 +20,9 @@ import { messageNames } from "./wording.ts";
 class Observations {
   cause: string | null = null;
   readonly notes: Note[] = [];
-  readonly sent: Flight[] = [];
+  readonly sent: InFlightMessage[] = [];
   readonly stepped = new Set<string>();
-  readonly received = new Map<string, Cycle["received"]>();
+  readonly received = new Map<string, NodeEvent["received"]>();
 }
 
 /** Observes a simulated cluster, and turns each visible event into a frame. */
@@ -33,7 +33,7 @@ export class Recorder {
   readonly diskFaults: Map<string, DiskFault> = new Map();
   readonly #cluster: BaseCluster<unknown>;
   readonly #labels: Labels;
-  readonly #flights = new Map<Packet, Flight>();
+  readonly #flights = new Map<Packet, InFlightMessage>();
   #flightCount = 0;
   #seen = new Observations();
   #nodes: readonly NodeView[] = [];
@@ -67,7 +67,7 @@ export class Recorder {
   }
 
   /** Returns the network packets of the messages in flight for which `test` returns true. */
-  packetsOf(test: (flight: Flight) => boolean): Packet[] {
+  packetsOf(test: (flight: InFlightMessage) => boolean): Packet[] {
     return [...this.#flights].filter(([, flight]) => test(flight)).map(([packet]) => packet);
   }
 
@@ -134,8 +134,8 @@ export class Recorder {
       if (packet.state === "in_flight") continue;
       this.#flights.delete(packet);
       const isQueued = packet.state === "arrived" && this.#cluster.node(to).isUp;
-      const fate = isQueued ? "has not read" : "never gets";
-      this.#seen.cause ??= `${to} ${fate} ${messageNames(message)[1]} from ${from}.`;
+      const outcome = isQueued ? "has not read" : "never gets";
+      this.#seen.cause ??= `${to} ${outcome} ${messageNames(message)[1]} from ${from}.`;
     }
   }
 

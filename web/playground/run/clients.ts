@@ -4,7 +4,7 @@ import type { LogIndex } from "@raftkv/core/raft";
 import type { BaseCluster, RequestEnd, SimulatedNode } from "@raftkv/sim/cluster";
 import type { ClientRequest } from "../record/frame.ts";
 import type { Recorder } from "../record/recorder.ts";
-import { latestWrite } from "../record/verdict.ts";
+import { latestWrite } from "../record/summary.ts";
 import { outcomeName, requestName } from "../record/wording.ts";
 import { decodeWrite, encodeWrite, type Register } from "./register.ts";
 

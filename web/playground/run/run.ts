@@ -9,7 +9,7 @@ import type { Action, Scenario, Script } from "./scenario.ts";
 import { World } from "./world.ts";
 
 /** An action of the user, and the point in the run at which it happens. */
-export interface Move {
+export interface UserMove {
   /** Index of the frame after which the action happens. */
   readonly frame: number;
   /** Whole virtual milliseconds since that frame. */
@@ -21,7 +21,7 @@ export interface Move {
 export interface Recording {
   /** The frames that exist so far. */
   readonly frames: readonly Frame[];
-  readonly moves: readonly Move[];
+  readonly moves: readonly UserMove[];
   /** Index of the last frame of each step of the script. */
   readonly stepEnds: readonly number[];
   /** Returns a frame, and simulates up to it if needed; undefined beyond the end. */
@@ -30,7 +30,7 @@ export interface Recording {
    * Returns a new run in which `move` replaces all moves from its frame on. Absent if the user cannot
    * act, as in a simulator seed.
    */
-  branch?(move: Move): Recording;
+  branch?(move: UserMove): Recording;
 }
 
 /**
@@ -45,9 +45,9 @@ const WAIT_MS_MAX = 2_000;
 export class Run implements Recording {
   readonly frames: Frame[] = [];
   readonly stepEnds: number[] = [];
-  readonly moves: readonly Move[];
+  readonly moves: readonly UserMove[];
   /** Number of script conditions that did not become true within `WAIT_MS_MAX` of virtual time. */
-  unmetCount = 0;
+  unmetConditionCount = 0;
   readonly #scenario: Scenario;
   readonly #world: World;
   /**
@@ -57,7 +57,7 @@ export class Run implements Recording {
   readonly #bug: string | null = null;
 
   /** @throws {RangeError} if a move is impossible */
-  constructor(scenario: Scenario, moves: readonly Move[] = []) {
+  constructor(scenario: Scenario, moves: readonly UserMove[] = []) {
     this.#scenario = scenario;
     this.moves = moves;
     bugSwitch.name = null;
@@ -85,7 +85,7 @@ export class Run implements Recording {
     return this.frames[index];
   }
 
-  branch(move: Move): Run {
+  branch(move: UserMove): Run {
     return new Run(this.#scenario, [...this.moves.filter(({ frame }) => frame < move.frame), move]);
   }
 
@@ -105,14 +105,14 @@ export class Run implements Recording {
       while (!line(this.#last)) {
         if (this.frames.length > limit) return false;
         if (this.#last.atMs < deadlineMs && this.frameAt(this.frames.length)) continue;
-        this.unmetCount++;
+        this.unmetConditionCount++;
         break;
       }
     }
     return true;
   }
 
-  #move({ frame, afterMs, action }: Move): void {
+  #move({ frame, afterMs, action }: UserMove): void {
     if (this.frameAt(frame) === this.#last && afterMs > 0) {
       this.#advanceTo(this.#last.atMs + afterMs);
     }

@@ -17,7 +17,7 @@ import {
 } from "@raftkv/sim/cluster";
 import type { Frame } from "../record/frame.ts";
 import { Recorder } from "../record/recorder.ts";
-import { harmOf } from "../record/verdict.ts";
+import { findSafetyFailure } from "../record/summary.ts";
 import { Clients } from "./clients.ts";
 import { labelOfWrite, Register } from "./register.ts";
 import type { Setup } from "./scenario.ts";
@@ -98,7 +98,7 @@ export class World {
     const frame = this.recorder.capture();
     if (frame === null) return null;
     if (this.#harm !== null) return { ...frame, harm: this.#harm };
-    const harm = this.#harm = this.clients.harm ?? harmOf(frame);
+    const harm = this.#harm = this.clients.harm ?? findSafetyFailure(frame);
     if (harm === null) return frame;
     return { ...frame, harm, notes: [...frame.notes, { kind: "violation", text: harm }] };
   }

@@ -2,7 +2,16 @@
 // sentence that names a node or a value, and compares it with the picture.
 
 import type { Lesson, Script } from "../run/scenario.ts";
-import { answered, converged, holds, is, led, node, quiet, told } from "./conditions.ts";
+import {
+  clusterWithLeader,
+  converged,
+  hasOnDisk,
+  hasRole,
+  lastRequestEnded,
+  nodeWhere,
+  quiet,
+  requestHasOutcome,
+} from "./conditions.ts";
 
 const SETTLE: Script = [converged, quiet];
 
@@ -10,7 +19,10 @@ const SETTLE: Script = [converged, quiet];
 function join(id: string): Script {
   return [
     "add n1",
-    node(id, ({ voters, votersOutgoing }) => voters.includes(id) && votersOutgoing.length === 0),
+    nodeWhere(
+      id,
+      ({ voters, votersOutgoing }) => voters.includes(id) && votersOutgoing.length === 0,
+    ),
     ...SETTLE,
   ];
 }
@@ -21,17 +33,17 @@ export const BASICS: Lesson = {
   summary: "Start here. One machine, then two, then three.",
   intro:
     "The circle is a node: a machine that stores one value, x. The box is the client: a program that uses x. At the start, the node n1 has x=1.",
-  setup: led(1),
+  setup: clusterWithLeader(1),
   shows: ["client"],
   steps: [{
     text:
       "The client asks the node to set a new value. It waits until the node has saved it, and says that it is done.",
     result: "n1 has x=2, and the client gets its answer.",
-    script: ["write n1", told("write", 2)],
+    script: ["write n1", requestHasOutcome("write", 2)],
   }, {
     text: "Any machine can fail. While it is down, a client that wants to get x has no answer.",
     result: "n1 is down, with the only copy of x. The client gets no answer.",
-    script: ["kill n1", "read n1", answered],
+    script: ["kill n1", "read n1", lastRequestEnded],
   }, {
     text:
       "So we start the node again, and add a second machine. Messages travel between the two as arrows, and carry a copy of x.",
@@ -40,7 +52,7 @@ export const BASICS: Lesson = {
   }, {
     text: "The copies must agree. So a new value counts only once both nodes have saved it.",
     result: "n1 and n2 have x=3, and only then the client gets its answer.",
-    script: ["write n1", told("write", 3), ...SETTLE],
+    script: ["write n1", requestHasOutcome("write", 3), ...SETTLE],
   }, {
     question: {
       text: "Suppose that n2 fails, and the client asks to set x=4. Does it get an answer?",
@@ -51,12 +63,12 @@ export const BASICS: Lesson = {
       "One of the two may not go on alone, since the other might do the same. It shows a question mark until it knows that a value counts.",
     result: "n2 is down, so only n1 has x=4, with a question mark. The client waits.",
     shows: ["pending"],
-    script: ["kill n2", "write n1", holds("n1", 4)],
+    script: ["kill n2", "write n1", hasOnDisk("n1", 4)],
   }, {
     text:
       "With two nodes, one failure still stops everything. So we start the second again, and add a third.",
     result: "n1, n2 and n3 have x=4, and at last the client gets its answer.",
-    script: ["restart n2", told("write", 4), converged, ...join("n3")],
+    script: ["restart n2", requestHasOutcome("write", 4), converged, ...join("n3")],
   }, {
     question: {
       text: "Suppose that n3 fails, and the client asks to set x=5. How many nodes must save it?",
@@ -66,7 +78,7 @@ export const BASICS: Lesson = {
     text:
       "More than half of the nodes are enough: a majority. There cannot be two separate majorities that disagree.",
     result: "n3 is down, yet n1 and n2 have x=5, and the client gets its answer.",
-    script: ["kill n3", "write n1", told("write", 5), ...SETTLE],
+    script: ["kill n3", "write n1", requestHasOutcome("write", 5), ...SETTLE],
   }, {
     text:
       "One node, the leader, wears a crown. It puts all changes in order and sends them to the others, its followers. A follower that returns gets what it has missed.",
@@ -92,11 +104,11 @@ export const BASICS: Lesson = {
     text:
       "A node needs the votes of a majority to win. Its own vote and one more are two of three.",
     result: "n2 is the leader.",
-    script: [is("n2", "leader"), ...SETTLE],
+    script: [hasRole("n2", "leader"), ...SETTLE],
   }, {
     text:
       "The client turns to the new leader, and all goes on. Copies, a majority, a leader and elections: together they are the method called Raft.",
     result: "n2 and n3 have x=6, and the client gets its answer.",
-    script: ["write n2", told("write", 6), ...SETTLE],
+    script: ["write n2", requestHasOutcome("write", 6), ...SETTLE],
   }],
 };

@@ -4,7 +4,14 @@
 
 import type { RuleId } from "../rules.ts";
 import type { Condition, Scenario, Script, Setup } from "../run/scenario.ts";
-import { answered, committed, fresh, is, led, quiet } from "./conditions.ts";
+import {
+  clusterWithLeader,
+  committed,
+  hasRole,
+  lastRequestEnded,
+  newCluster,
+  quiet,
+} from "./conditions.ts";
 import { FIGURE_8 } from "./lessons.ts";
 
 /** A bug that the user can inject, and the scenario that demonstrates it. */
@@ -24,7 +31,7 @@ export interface Bug {
 }
 
 /** Waits until a leader of this term or a later one has committed its log. */
-function servedIn(term: number): Condition {
+function committedInTerm(term: number): Condition {
   return (frame) =>
     committed(frame) && frame.nodes.some((each) => each.role === "leader" && each.term >= term);
 }
@@ -36,7 +43,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     rule: "E-1",
     mutant: "a vote goes to whoever asks",
     story: "n1 and n3 cannot reach each other. Both campaign at the same moment, and both ask n2.",
-    setup: fresh(3),
+    setup: newCluster(3),
     script: ["partition n1,n2 n2,n3", "timeout n1", "timeout n3", committed],
   },
   "short-log": {
@@ -44,8 +51,8 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     rule: "E-2",
     mutant: "among logs of one last term any is good enough",
     story: "n2 misses a write. Then the leader dies, and n2 asks for votes.",
-    setup: led(3),
-    script: ["link n1 n2 cut", "write n1", answered, "kill n1", servedIn(2)],
+    setup: clusterWithLeader(3),
+    script: ["link n1 n2 cut", "write n1", lastRequestEnded, "kill n1", committedInTerm(2)],
   },
   "long-log": {
     title: "The later term beats the longer log",
@@ -53,17 +60,17 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "the longer log wins, whatever its last term",
     story:
       "n1 is cut off and collects writes that it cannot commit. The others commit x=5. Then n1 comes back with the longest log.",
-    setup: led(3),
+    setup: clusterWithLeader(3),
     script: [
       "isolate n1",
       "write n1",
       "write n1",
       "write n1",
-      servedIn(2),
+      committedInTerm(2),
       "write n3",
-      answered,
+      lastRequestEnded,
       "partition n1,n2",
-      servedIn(3),
+      committedInTerm(3),
     ],
   },
   "minority-commit": {
@@ -71,15 +78,15 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     rule: "C-1",
     mutant: "one acknowledgement too few is taken for a majority",
     story: "n1 is cut off and takes two writes. The others elect a new leader.",
-    setup: led(3),
-    script: ["isolate n1", "write n1", "write n1", servedIn(2)],
+    setup: clusterWithLeader(3),
+    script: ["isolate n1", "write n1", "write n1", committedInTerm(2)],
   },
   "early-ack": {
     title: "Sync before you acknowledge",
     rule: "D-3",
     mutant: "a follower acknowledges entries before its disk has them",
     story: "A write reaches only n2, whose disk hangs. n2 restarts, and the leader dies.",
-    setup: led(3),
+    setup: clusterWithLeader(3),
     script: [
       "link n1 n3 cut",
       "disk n2 hung",
@@ -88,7 +95,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
       "kill n2",
       "kill n1",
       "restart n2",
-      servedIn(2),
+      committedInTerm(2),
     ],
   },
   "unsynced-leader": {
@@ -97,7 +104,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "a leader counts its own entries before its disk has them",
     story:
       "The leader's disk hangs, and a write reaches only n2. The leader restarts, and n2 is cut off.",
-    setup: led(3),
+    setup: clusterWithLeader(3),
     script: [
       "link n1 n3 cut",
       "disk n1 hung",
@@ -106,7 +113,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
       "kill n1",
       "partition n1,n3",
       "restart n1",
-      servedIn(2),
+      committedInTerm(2),
     ],
   },
   "figure-8": {
@@ -124,8 +131,8 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "a leader serves reads without asking anyone",
     story:
       "n1 is cut off and has not noticed yet. The others commit x=2. Then a client reads at n1.",
-    setup: led(3),
-    script: ["isolate n1", servedIn(2), "write n2", answered, "read n1", quiet],
+    setup: clusterWithLeader(3),
+    script: ["isolate n1", committedInTerm(2), "write n2", lastRequestEnded, "read n1", quiet],
   },
   "early-read": {
     title: "Commit before the first read",
@@ -133,14 +140,14 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "a new leader serves reads before it has committed in its own term",
     story:
       "n1 acknowledges x=2 and is cut off before the others learn that it is committed. A client reads at the new leader.",
-    setup: led(3),
+    setup: clusterWithLeader(3),
     script: [
       "write n1",
-      answered,
+      lastRequestEnded,
       "isolate n1",
-      is("n2", "leader"),
+      hasRole("n2", "leader"),
       "read n2",
-      answered,
+      lastRequestEnded,
     ],
   },
 }));
@@ -149,7 +156,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
  * Returns the scenario that demonstrates a bug. Its script stops waiting once a visible failure
  * occurs.
  */
-export function storyOf(name: string, { isFixed }: { readonly isFixed: boolean }): Scenario {
+export function bugScenarioOf(name: string, { isFixed }: { readonly isFixed: boolean }): Scenario {
   const { title, rule, mutant, story, setup, script } = BUGS.get(name)!;
   const untilHarm = script.map((line): Script[number] =>
     typeof line === "string" ? line : (frame) => frame.harm !== null || line(frame)

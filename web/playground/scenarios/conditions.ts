@@ -5,7 +5,7 @@ import { isRoutine } from "../record/wording.ts";
 import type { Condition, Setup } from "../run/scenario.ts";
 
 /** Waits until the node `id` exists and `test` returns true for it. */
-export function node(id: string, test: (node: NodeView) => boolean): Condition {
+export function nodeWhere(id: string, test: (node: NodeView) => boolean): Condition {
   return (frame) => {
     const found = nodeOf(frame, id);
     return found !== undefined && test(found);
@@ -13,17 +13,17 @@ export function node(id: string, test: (node: NodeView) => boolean): Condition {
 }
 
 /** Waits until a node has a role. */
-export function is(id: string, role: NodeView["role"]): Condition {
-  return node(id, (found) => found.role === role);
+export function hasRole(id: string, role: NodeView["role"]): Condition {
+  return nodeWhere(id, (found) => found.role === role);
 }
 
 /** Waits until the disk of a node holds the write of a value. */
-export function holds(id: string, value: number): Condition {
+export function hasOnDisk(id: string, value: number): Condition {
   return (frame) => holdersOf(frame, `x=${value}`).includes(id);
 }
 
 /** Waits until a client request of this kind and value has the given outcome, by default `ok`. */
-export function told(
+export function requestHasOutcome(
   kind: ClientRequest["kind"],
   value: number,
   { outcome }: Pick<ClientRequest, "outcome"> = { outcome: "ok" },
@@ -33,7 +33,7 @@ export function told(
 }
 
 /** Waits until the latest client request has ended, with any outcome. */
-export const answered: Condition = ({ requests }) => requests.at(-1)?.outcome !== "waiting";
+export const lastRequestEnded: Condition = ({ requests }) => requests.at(-1)?.outcome !== "waiting";
 
 /** Waits until no disk syncs and only heartbeats are in flight. */
 export const quiet: Condition = ({ nodes, flights }) =>
@@ -60,11 +60,14 @@ export const converged: Condition = (frame) =>
   );
 
 /** Returns the setup of a new cluster with the voters n1, n2, …, and no leader yet. */
-export function fresh(size: number): Setup {
+export function newCluster(size: number): Setup {
   return { voters: Array.from({ length: size }, (_, at) => `n${at + 1}`), prelude: [] };
 }
 
 /** Returns the setup of a cluster that n1 leads, with x=1 as entry 3 on every node. */
-export function led(size: number): Setup {
-  return { ...fresh(size), prelude: ["timeout n1", converged, "write n1", answered, converged] };
+export function clusterWithLeader(size: number): Setup {
+  return {
+    ...newCluster(size),
+    prelude: ["timeout n1", converged, "write n1", lastRequestEnded, converged],
+  };
 }

@@ -5,17 +5,17 @@ import { holdersOf, leaderOf } from "../record/frame.ts";
 import type { Lesson, Script } from "../run/scenario.ts";
 import { BASICS } from "./basics.ts";
 import {
-  answered,
+  clusterWithLeader,
   committed,
   converged,
-  fresh,
+  hasOnDisk,
+  hasRole,
   heartbeat,
-  holds,
-  is,
-  led,
-  node,
+  lastRequestEnded,
+  newCluster,
+  nodeWhere,
   quiet,
-  told,
+  requestHasOutcome,
 } from "./conditions.ts";
 
 /** The parts of the diagram that the first lesson explains, apart from the client. */
@@ -31,7 +31,7 @@ const LOG: Lesson = {
   summary: "How a node that was down gets what it has missed.",
   intro:
     "A node that was down must find out what it has missed. See how, with three nodes again: n1 is the leader, and n1, n2 and n3 have x=1.",
-  setup: led(3),
+  setup: clusterWithLeader(3),
   shows: [...BASIC_PICTURE, "client"],
   steps: [{
     text:
@@ -39,7 +39,7 @@ const LOG: Lesson = {
     result: "n1, n2 and n3 have x=2 at the end of their logs, and the client gets its answer.",
     rule: "C-1",
     shows: ["log"],
-    script: ["write n1", told("write", 2), converged],
+    script: ["write n1", requestHasOutcome("write", 2), converged],
   }, {
     question: {
       text: "Suppose that the leader fails. Does the next leader begin with an empty log?",
@@ -61,13 +61,18 @@ const LOG: Lesson = {
       "An entry in one log of three does not count yet, so it keeps its question mark. A leader that reaches no majority gives up, and keeps its log.",
     result: "n1 and n3 are down, and there is no leader. So only n2 has x=3, and the client waits.",
     rule: "C-1",
-    script: ["kill n3", "write n2", is("n2", "follower"), told("write", 3, { outcome: "waiting" })],
+    script: [
+      "kill n3",
+      "write n2",
+      hasRole("n2", "follower"),
+      requestHasOutcome("write", 3, { outcome: "waiting" }),
+    ],
   }, {
     text:
       "The two nodes start again, and there is another election. The leader sends each follower the entries that its log lacks.",
     result: "n2 is the leader. n1, n2 and n3 have x=3, and the client gets its answer.",
     rule: "R-2",
-    script: ["restart n1", told("write", 3), "restart n3", converged],
+    script: ["restart n1", requestHasOutcome("write", 3), "restart n3", converged],
   }],
 };
 
@@ -76,13 +81,13 @@ const ELECTION: Lesson = {
   summary: "Timers, votes and terms.",
   intro:
     "A new cluster of three nodes has no leader. Elections are numbered, and the time from one to the next is a term. The ring around each node is its election timer, set to a random length.",
-  setup: fresh(3),
+  setup: newCluster(3),
   shows: [...BASIC_PICTURE, "terms"],
   steps: [{
     text:
       "The timer of n1 runs out first, so n1 becomes a candidate: it starts term 1 and votes for itself. Just before that, it checks that the others would vote for it. This trial, the pre-vote, keeps a node that cannot win from starting a term.",
     rule: "E-3",
-    script: ["timeout n1", is("n1", "candidate")],
+    script: ["timeout n1", hasRole("n1", "candidate")],
   }, {
     question: {
       text: "Suppose that n3 fails before it votes. Can n1 still win?",
@@ -92,7 +97,7 @@ const ELECTION: Lesson = {
     text:
       "Its own vote and that of n2 are two of three. Each node votes once in a term and writes the vote to disk first, so no rival can have a majority too.",
     rule: "E-1",
-    script: ["kill n3", is("n1", "leader")],
+    script: ["kill n3", hasRole("n1", "leader")],
   }, {
     text:
       "n1 appends two entries to the log: an empty one that opens its term, no-op, and the list of members, conf. Each has a number, its index, and its term: t1. n3 returns and gets both.",
@@ -118,7 +123,7 @@ const WRITE: Lesson = {
   summary: "An entry in memory, on disk, committed and applied.",
   intro:
     "An entry is first in memory, then on disk. It is committed once it counts, and applied once a node has changed x by it. The legend shows these four stages. Follow one write through them.",
-  setup: led(3),
+  setup: clusterWithLeader(3),
   shows: [...PICTURE_AND_LOGS, "client"],
   steps: [{
     text:
@@ -128,7 +133,7 @@ const WRITE: Lesson = {
       "disk n2 hung",
       "disk n3 hung",
       "write n1",
-      node("n3", ({ lastIndex }) => lastIndex === 4),
+      nodeWhere("n3", ({ lastIndex }) => lastIndex === 4),
     ],
   }, {
     question: {
@@ -140,7 +145,11 @@ const WRITE: Lesson = {
     text:
       "The disk of n2 recovers, and only then does n2 acknowledge. Two of three disks are a majority: n1 commits the entry, applies it and answers.",
     rule: "C-1",
-    script: [told("write", 2, { outcome: "waiting" }), "disk n2 ok", told("write", 2)],
+    script: [
+      requestHasOutcome("write", 2, { outcome: "waiting" }),
+      "disk n2 ok",
+      requestHasOutcome("write", 2),
+    ],
   }, {
     text:
       "The leader's next message tells the followers the last committed entry, the commit index. They apply the entry too, and drop the question mark. The slowest disk never delayed the client.",
@@ -154,19 +163,19 @@ const SPLIT_BRAIN: Lesson = {
   summary: "Two leaders, of which only one can commit.",
   intro:
     "Two nodes can believe at the same time that they lead. See why only one of them can commit.",
-  setup: led(5),
+  setup: clusterWithLeader(5),
   shows: PICTURE_AND_LOGS,
   steps: [{
     text:
       "A partition leaves n1 with n2 alone, and a slow clock keeps n1 from noticing. It accepts x=2, which reaches two disks of five. The list below the logs shows what each client is told.",
     rule: "C-1",
     shows: ["requests"],
-    script: ["partition n1,n2 n3,n4,n5", "clock n1 0.25", "write n1", holds("n2", 2)],
+    script: ["partition n1,n2 n3,n4,n5", "clock n1 0.25", "write n1", hasOnDisk("n2", 2)],
   }, {
     text:
       "The other three hear no leader and elect one for term 2. Now there are two leaders, in different terms.",
     rule: "E-9",
-    script: [node("n4", ({ commitIndex }) => commitIndex === 4), is("n1", "leader")],
+    script: [nodeWhere("n4", ({ commitIndex }) => commitIndex === 4), hasRole("n1", "leader")],
   }, {
     question: {
       text:
@@ -177,7 +186,11 @@ const SPLIT_BRAIN: Lesson = {
     text:
       "Only one side can have a majority, so n4 commits x=3. n1 cannot commit x=2. That write has neither succeeded nor failed: its client still waits.",
     rule: "C-1",
-    script: ["write n4", told("write", 3), told("write", 2, { outcome: "waiting" })],
+    script: [
+      "write n4",
+      requestHasOutcome("write", 3),
+      requestHasOutcome("write", 2, { outcome: "waiting" }),
+    ],
   }, {
     text:
       "The network heals. n1 sees the later term and steps down. The new leader's entries replace x=2 in its log. That breaks no promise, because x=2 was never acknowledged.",
@@ -186,7 +199,7 @@ const SPLIT_BRAIN: Lesson = {
       "heal",
       "clock n1 1",
       (frame) => !holdersOf(frame, "x=2").includes("n1"),
-      told("write", 2, { outcome: "waiting" }),
+      requestHasOutcome("write", 2, { outcome: "waiting" }),
     ],
   }, {
     text:
@@ -194,7 +207,7 @@ const SPLIT_BRAIN: Lesson = {
     result:
       "x ends as 2, but x=3 was not lost: it is in every log, and a later write overwrote it. The two requests overlapped in time, so either order is correct.",
     rule: "C-1",
-    script: [told("write", 2), converged],
+    script: [requestHasOutcome("write", 2), converged],
   }],
 };
 
@@ -204,32 +217,32 @@ export const FIGURE_8: Lesson = {
   summary: "An entry on a majority of disks that is still replaced.",
   intro:
     "The subtlest case of the Raft paper: an entry is on a majority of disks, and is still not safe. Leaders send one entry at a time here.",
-  setup: { ...led(5), isOneByOne: true },
+  setup: { ...clusterWithLeader(5), isOneByOne: true },
   shows: [...PICTURE_AND_LOGS, "requests"],
   steps: [{
     text: "(a) n1 leads term 1. Its entry 4, x=2, reaches only n2.",
     rule: "C-1",
-    script: ["partition n1,n2 n3,n5 n4,n5", "write n1", holds("n2", 2)],
+    script: ["partition n1,n2 n3,n5 n4,n5", "write n1", hasOnDisk("n2", 2)],
   }, {
     text:
       "(b) n5 wins term 2 with n3 and n4. It writes an entry 4 of its own, and is cut off before that reaches anyone. The timeline shows who led when, and its buttons replay each event.",
     rule: "R-1",
     shows: ["time"],
     script: [
-      is("n5", "leader"),
+      hasRole("n5", "leader"),
       "partition n1,n2 n1,n3",
-      node("n5", ({ durableIndex }) => durableIndex === 4),
+      nodeWhere("n5", ({ durableIndex }) => durableIndex === 4),
     ],
   }, {
     text:
       "(c) n1 wins term 3 and copies its old entry 4 to n3. Now x=2 is on three disks of five, and n1 knows it.",
     rule: "R-2",
     script: [
-      node(
+      nodeWhere(
         "n1",
         ({ progress }) => progress.some(({ id, matchIndex }) => id === "n3" && matchIndex === 4),
       ),
-      node("n1", ({ term }) => term === 3),
+      nodeWhere("n1", ({ term }) => term === 3),
     ],
   }, {
     question: {
@@ -249,24 +262,24 @@ export const FIGURE_8: Lesson = {
     text:
       "That is why n1 did not commit x=2: a leader counts copies only for entries of its own term. The client was promised nothing. Its write is acknowledged only as a new entry of the new leader.",
     rule: "C-2",
-    script: [committed, "heal", told("write", 2), converged],
+    script: [committed, "heal", requestHasOutcome("write", 2), converged],
   }],
 };
 
-const SIX_WRITES: Script = Array.from({ length: 6 }, () => ["write n1", answered]).flat();
+const SIX_WRITES: Script = Array.from({ length: 6 }, () => ["write n1", lastRequestEnded]).flat();
 
 const SNAPSHOT: Lesson = {
   title: "A snapshot",
   summary: "A follower that needs deleted entries.",
   intro:
     "A log cannot grow for ever. Nodes save their state as a snapshot and delete the entries before it. Here they do so every few entries.",
-  setup: { ...led(3), snapshotLogBytesMin: 100 },
+  setup: { ...clusterWithLeader(3), snapshotLogBytesMin: 100 },
   shows: PICTURE_AND_LOGS,
   steps: [{
     text:
       "n3 is down while clients write. n1 and n2 save snapshots and delete old entries, marked snap. Among them are some that n3 never got.",
     rule: "S-10",
-    script: ["kill n3", ...SIX_WRITES, node("n1", ({ baseIndex }) => baseIndex > 3)],
+    script: ["kill n3", ...SIX_WRITES, nodeWhere("n1", ({ baseIndex }) => baseIndex > 3)],
   }, {
     question: {
       text: "n3 returns and needs entry 4, which the leader has deleted. What does it get?",
@@ -275,11 +288,11 @@ const SNAPSHOT: Lesson = {
     },
     text: "n1 sends its snapshot. n3 checks it and installs it in the place of its log.",
     rule: "S-1",
-    script: ["restart n3", node("n3", ({ baseIndex }) => baseIndex > 3)],
+    script: ["restart n3", nodeWhere("n3", ({ baseIndex }) => baseIndex > 3)],
   }, {
     text: "Replication continues with the first entry after the snapshot.",
     rule: "S-5",
-    script: ["write n1", answered, converged],
+    script: ["write n1", lastRequestEnded, converged],
   }],
 };
 
@@ -288,13 +301,13 @@ const MEMBERS: Lesson = {
   summary: "A node joins, and the leader leaves.",
   intro:
     "The list of members is an entry of the log, and nodes get it at different times. Yet the old and the new members must never elect a leader each.",
-  setup: led(3),
+  setup: clusterWithLeader(3),
   shows: PICTURE_AND_LOGS,
   steps: [{
     text:
       "n4 joins as a learner. It receives the log and has no vote, so its empty disk delays no write.",
     rule: "M-5",
-    script: ["add n1", is("n4", "learner")],
+    script: ["add n1", hasRole("n4", "learner")],
   }, {
     question: {
       text: "n4 is about to become a voter. Whose majority commits that change?",
@@ -304,12 +317,12 @@ const MEMBERS: Lesson = {
     text:
       "The joint entry needs a majority of the old voters and one of the new. Once it is committed, a second entry leaves the new voters in charge.",
     rule: "M-3",
-    script: [node("n1", ({ votersOutgoing }) => votersOutgoing.length === 3), converged],
+    script: [nodeWhere("n1", ({ votersOutgoing }) => votersOutgoing.length === 3), converged],
   }, {
     text:
       "Even the leader can be removed. It commits its own removal, then asks the most up-to-date voter to take over.",
     rule: "M-8",
-    script: ["remove n1 n1", is("n1", "outside"), converged],
+    script: ["remove n1 n1", hasRole("n1", "outside"), converged],
   }],
 };
 
@@ -318,7 +331,7 @@ const STALE_READ: Lesson = {
   summary: "Why even a read needs a majority.",
   intro:
     "A read changes nothing, so why not answer it at once? Because a leader cannot tell by itself that it has been replaced.",
-  setup: led(3),
+  setup: clusterWithLeader(3),
   shows: [...PICTURE, "client"],
   steps: [{
     text:
@@ -327,16 +340,16 @@ const STALE_READ: Lesson = {
     script: [
       "isolate n1",
       "clock n1 0.25",
-      node("n2", ({ commitIndex }) => commitIndex === 4),
+      nodeWhere("n2", ({ commitIndex }) => commitIndex === 4),
       "write n2",
-      told("write", 2),
-      is("n1", "leader"),
+      requestHasOutcome("write", 2),
+      hasRole("n1", "leader"),
     ],
   }, {
     text:
       "A client that asks for a stale read gets the node's own copy at once: x=1, although x=2 was acknowledged.",
     rule: "Q-1",
-    script: ["stale-read n1", told("stale-read", 1), quiet],
+    script: ["stale-read n1", requestHasOutcome("stale-read", 1), quiet],
   }, {
     question: {
       text: "Now the client sends n1 an ordinary, linearizable read. What does n1 do?",
@@ -349,13 +362,13 @@ const STALE_READ: Lesson = {
     script: [
       "read n1",
       ({ flights }) => flights.every(({ from }) => from !== "n1"),
-      told("read", 0, { outcome: "waiting" }),
+      requestHasOutcome("read", 0, { outcome: "waiting" }),
     ],
   }, {
     text:
       "The network heals. n1 steps down, asks the new leader for its commit index, catches up to it and returns x=2.",
     rule: "E-7",
-    script: ["heal", "clock n1 1", told("read", 2)],
+    script: ["heal", "clock n1 1", requestHasOutcome("read", 2)],
   }],
 };
 

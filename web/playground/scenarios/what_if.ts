@@ -4,7 +4,7 @@
 
 import { NODES_MAX } from "../run/actions.ts";
 import type { Condition, Scenario, Script } from "../run/scenario.ts";
-import { answered, converged, quiet } from "./conditions.ts";
+import { converged, lastRequestEnded, quiet } from "./conditions.ts";
 
 /** A node as the dashboard describes it. */
 interface LiveNode {
@@ -33,7 +33,9 @@ export function whatIf(json: string, stop: string | null): Scenario {
   );
   const term = leader?.term ?? Math.max(...nodes.map((node) => node.term));
   const survivor = nodes.find(({ id, up }) => up && id !== stop);
-  const write = survivor === undefined ? [] : [isAbandoned(stop), `write ${survivor.id}`, answered];
+  const write = survivor === undefined
+    ? []
+    : [hasNoFollowers(stop), `write ${survivor.id}`, lastRequestEnded];
   return {
     title: stop === null ? "Your cluster" : `What if ${stop} stops?`,
     intro:
@@ -69,19 +71,19 @@ function preludeOf(nodes: readonly LiveNode[], leader: LiveNode | undefined): Sc
     `timeout ${writer.id}`,
     converged,
     write,
-    answered,
+    lastRequestEnded,
     converged,
     ...lag,
     "heal",
     ...leader === undefined
-      ? [`kill ${writer.id}`, isAbandoned(writer.id), `restart ${writer.id}`]
+      ? [`kill ${writer.id}`, hasNoFollowers(writer.id), `restart ${writer.id}`]
       : [],
     ...nodes.filter(({ up }) => !up).map(({ id }) => `kill ${id}`),
   ];
 }
 
 /** Waits until no node considers `id` its leader. */
-function isAbandoned(id: string | null): Condition {
+function hasNoFollowers(id: string | null): Condition {
   return ({ nodes }) => nodes.every(({ leaderId }) => leaderId !== id);
 }
 

@@ -1,7 +1,7 @@
 // The text labels in the cluster diagram, limited to the parts that the lesson has explained.
 
 import type { Message } from "@raftkv/core/raft";
-import type { Shown } from "../parts.ts";
+import type { VisibleParts } from "../parts.ts";
 import type { ClientRequest, Frame, NodeView } from "../record/frame.ts";
 import { isRoutine, messageNames, roleName } from "../record/wording.ts";
 import { labelOfWrite } from "../run/register.ts";
@@ -30,14 +30,14 @@ export interface RequestCaptions {
  * Returns the role to draw for a node. A role that the lesson has not explained yet is drawn as
  * follower.
  */
-export function drawnRoleOf({ role }: NodeView, shown: Shown): NodeView["role"] {
+export function drawnRoleOf({ role }: NodeView, shown: VisibleParts): NodeView["role"] {
   const isExplained = role === "down" || shown.has("terms") ||
     (role === "leader" && shown.has("roles"));
   return isExplained ? role : "follower";
 }
 
 /** Returns the text labels of a node in the diagram. */
-export function nodeCaptions(node: NodeView, shown: Shown): NodeCaptions {
+export function nodeCaptions(node: NodeView, shown: VisibleParts): NodeCaptions {
   const { copy, term } = node;
   const mark = shown.has("pending") && !copy?.isCommitted ? "?" : "";
   return {
@@ -50,7 +50,7 @@ export function nodeCaptions(node: NodeView, shown: Shown): NodeCaptions {
 }
 
 /** Returns the label of a message in the diagram: empty for an unlabelled arrow, or null to hide it. */
-export function messageCaption(message: Message, shown: Shown): string | null {
+export function messageCaption(message: Message, shown: VisibleParts): string | null {
   if (isRoutine(message)) return shown.has("heartbeats") ? "" : null;
   const isExplained = shown.has("entries") ||
     (shown.has("terms") && message.type.startsWith("pre_vote_")) ||
@@ -80,7 +80,7 @@ export function requestCaptions({ kind, outcome, value }: ClientRequest): Reques
   };
 }
 
-function roleCaption(node: NodeView, shown: Shown): string {
+function roleCaption(node: NodeView, shown: VisibleParts): string {
   if (node.role === "down" || shown.has("terms")) return roleName(node);
   if (shown.has("votes") && node.role.endsWith("candidate")) return "asks for votes";
   return shown.has("roles") ? drawnRoleOf(node, shown) : "";

@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import type { ClientRequest } from "../record/frame.ts";
 import { requestCaptions } from "./captions.ts";
-import { along, type Point, rotate, translate } from "./geometry.ts";
+import { type Point, pointAlong, rotate, translate } from "./geometry.ts";
 
 /**
  * Draws the client. Its arrow points to the node it asked, and turns around once the request
@@ -36,7 +36,7 @@ export function Client({ point, request, pointOf }: {
 function Arrow(
   { way, label }: { readonly way: readonly [Point, Point]; readonly label: string },
 ): VNode {
-  const at = (share: number) => along(way, share, { aside: 0 });
+  const at = (share: number) => pointAlong(way, share, { aside: 0 });
   const [start, end] = [at(0.02), at(0.97)];
   const width = 14 + 8.4 * label.length;
   return (

@@ -7,12 +7,12 @@ import { NODES_MAX } from "../run/actions.ts";
 import type { Action } from "../run/scenario.ts";
 
 /** The label of a button, and its action if that is possible now. */
-export type Offer = readonly [label: string, action: Action | false | undefined];
+export type LabeledAction = readonly [label: string, action: Action | false | undefined];
 
 /** A button that performs an action. Without an action it is `aria-disabled`, so it keeps the focus. */
 export function ActionButton({ player, action, label, isPrimary }: {
   readonly player: Player;
-  readonly action: Offer[1];
+  readonly action: LabeledAction[1];
   readonly label: string;
   readonly isPrimary?: boolean;
 }): VNode | null {
@@ -71,7 +71,7 @@ export function QuickActions({ player }: { readonly player: Player }): VNode {
   const ids = [...new Set([target ?? nodes[0]!, ...nodes])].map(({ id }) => id);
   const half = Math.floor(ids.length / 2);
   const split = half > 0 && `partition ${ids.slice(0, half)} ${ids.slice(half)}`;
-  const actions: readonly Offer[] = [
+  const actions: readonly LabeledAction[] = [
     ["Write", target && `write ${target.id}`],
     ["Kill the leader", leader && `kill ${leader.id}`],
     [down ? `Restart ${down.id}` : "Restart", down && `restart ${down.id}`],

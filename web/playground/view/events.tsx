@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Player } from "../play/player.ts";
-import { headlineOf } from "../record/verdict.ts";
+import { headlineOf } from "../record/summary.ts";
 import { RuleLink } from "./rule.tsx";
 
 const EVENTS_MAX = 40;

@@ -48,7 +48,7 @@ export function ringOf(count: number): Layout {
  * Returns the point at the fraction `share` of the line between the edges of two nodes, shifted
  * `aside` units to the right of the direction of travel.
  */
-export function along(
+export function pointAlong(
   [from, to]: readonly [Point, Point],
   share: number,
   { aside }: { readonly aside: number },

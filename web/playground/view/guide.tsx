@@ -4,7 +4,7 @@ import type { VNode } from "preact";
 import type { Session } from "../play/link.ts";
 import { partsOf } from "../play/progress.ts";
 import type { Frame } from "../record/frame.ts";
-import { safetyOf } from "../record/verdict.ts";
+import { explainWriteSafety } from "../record/summary.ts";
 import { FRAMES_MAX } from "../run/run.ts";
 import { FIRST_LESSON, LESSONS } from "../scenarios/lessons.ts";
 import { BugPatch } from "./rule.tsx";
@@ -34,7 +34,7 @@ export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode
   const bug = fields.has("fixed") ? null : fields.get("bug");
   const isInLesson = kind === "lesson" && isScripted;
   const offersAll = isInLesson && (showsAll || !isTelling || fields.get(kind) !== FIRST_LESSON);
-  const onward = <Onward session={session} />;
+  const onward = <NextLink session={session} />;
   return (
     <section id="guide" aria-label="Guide">
       <p class="eyebrow">{KINDS[kind]}</p>
@@ -59,7 +59,7 @@ export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode
       {kind !== "seed" && !player.canAct && (
         <p>A run ends after {FRAMES_MAX} events. Go back in time, or start a new one.</p>
       )}
-      <Verdict
+      <SafetyStatus
         frame={player.frame}
         showsSafety={!isTelling && !isInLesson}
       />
@@ -76,7 +76,7 @@ export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode
   );
 }
 
-function Verdict(
+function SafetyStatus(
   { frame, showsSafety }: { readonly frame: Frame; readonly showsSafety: boolean },
 ): VNode | null {
   const { harm, violation } = frame;
@@ -88,7 +88,7 @@ function Verdict(
     );
   }
   if (!showsSafety) return null;
-  const safety = safetyOf(frame);
+  const safety = explainWriteSafety(frame);
   return (
     <p id="verdict" class="verdict">
       <b>{safety ? "No acknowledged write is lost." : "Every invariant holds."}</b> {safety}
@@ -96,7 +96,7 @@ function Verdict(
   );
 }
 
-function Onward({ session: { kind, fields } }: Pick<Props, "session">): VNode | null {
+function NextLink({ session: { kind, fields } }: Pick<Props, "session">): VNode | null {
   const name = fields.get(kind) ?? "";
   if (kind === "bug") {
     return fields.has("fixed")

@@ -6,7 +6,7 @@ import type { Player } from "../play/player.ts";
 import { leaderOf, linkOf, type NodeView } from "../record/frame.ts";
 import { roleName } from "../record/wording.ts";
 import { CLOCK_RATES } from "../run/actions.ts";
-import { ActionButton, ActionChoice, type Offer } from "./controls.tsx";
+import { ActionButton, ActionChoice, type LabeledAction } from "./controls.tsx";
 
 /** Shows the state and actions of the selected node, or the messages in flight if none is selected. */
 export function Inspector({ player, node, onSelect }: {
@@ -70,7 +70,7 @@ function NodeActions(
   const { frame } = player;
   const isUp = node.role !== "down";
   const leader = leaderOf(frame);
-  const actions: readonly Offer[] = [
+  const actions: readonly LabeledAction[] = [
     isUp ? ["Kill", `kill ${id}`] : ["Start again", `restart ${id}`],
     isPaused ? ["Resume", `resume ${id}`] : ["Freeze", isUp && `pause ${id}`],
     ["Isolate", `isolate ${id}`],

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import type { Shown } from "../parts.ts";
+import type { VisibleParts } from "../parts.ts";
 import { type Frame, holdersOf, type NodeView } from "../record/frame.ts";
 import { ENTRIES_MAX } from "../record/node_view.ts";
 import { disksName, outcomeName, requestName, shortName } from "../record/wording.ts";
@@ -13,7 +13,9 @@ const COLUMNS_MIN = 6;
 const REQUESTS_MAX = 3;
 
 /** Shows the Raft logs as a table, with a row for each node and a column for each recent log index. */
-export function Logs({ frame, shown }: { readonly frame: Frame; readonly shown: Shown }): VNode {
+export function Logs(
+  { frame, shown }: { readonly frame: Frame; readonly shown: VisibleParts },
+): VNode {
   const last = Math.max(COLUMNS_MIN, ...frame.nodes.map(({ lastIndex }) => lastIndex));
   const first = Math.max(1, last - ENTRIES_MAX + 1);
   const indexes = Array.from({ length: last - first + 1 }, (_, at) => first + at)
@@ -81,7 +83,7 @@ function Legend(): VNode {
 function Entry({ node, index, shown }: {
   readonly node: NodeView;
   readonly index: number;
-  readonly shown: Shown;
+  readonly shown: VisibleParts;
 }): VNode {
   if (index <= node.baseIndex) {
     return <span class="entry compacted" title="In the snapshot">snap</span>;

@@ -1,7 +1,7 @@
 // One node in the picture of the cluster, with its value, its role and its timer.
 
 import type { VNode } from "preact";
-import type { Shown } from "../parts.ts";
+import type { VisibleParts } from "../parts.ts";
 import type { NodeView } from "../record/frame.ts";
 import { shortName } from "../record/wording.ts";
 import { drawnRoleOf, nodeCaptions } from "./captions.ts";
@@ -11,7 +11,7 @@ import { termClass } from "./term_class.ts";
 /** Draws a node in the diagram. It is clickable only while the panel with a node's details is shown. */
 export function Node({ node, shown, point, isTop, nowMs, isSelected, onSelect }: {
   readonly node: NodeView;
-  readonly shown: Shown;
+  readonly shown: VisibleParts;
   readonly point: Point;
   readonly isTop: boolean;
   readonly nowMs: number;

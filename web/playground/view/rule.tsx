@@ -9,7 +9,7 @@ import { useRuleBook } from "./hooks.ts";
 /** Provides the function that opens the dialog for a Raft rule. */
 export const ShowRule: Context<(id: RuleId) => void> = createContext((_) => {});
 
-const UNLOADED = {
+const RULE_BOOK_STATUS_TEXT = {
   loading: "Loading…",
   failed: "Cannot load the rules: The server does not respond.",
 };
@@ -36,7 +36,7 @@ export function RuleDialog(
   const rule = typeof book === "string" ? book : book.rules[id]!;
   return (
     <Dialog title={`Rule ${id}`} onClose={onClose}>
-      {typeof rule === "string" ? <p>{UNLOADED[rule]}</p> : (
+      {typeof rule === "string" ? <p>{RULE_BOOK_STATUS_TEXT[rule]}</p> : (
         <>
           <p class="statement">{rule.statement}</p>
           {rule.reason && <p>Why: {rule.reason}</p>}
@@ -56,7 +56,7 @@ export function RuleDialog(
 /** Shows a bug as a diff of the source. */
 export function BugPatch({ name }: { readonly name: string }): VNode {
   const book = useRuleBook();
-  if (typeof book === "string") return <p>{UNLOADED[book]}</p>;
+  if (typeof book === "string") return <p>{RULE_BOOK_STATUS_TEXT[book]}</p>;
   const { file, removed, added } = book.patches[name]!;
   return (
     <figure>

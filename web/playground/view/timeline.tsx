@@ -4,7 +4,7 @@ import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Branch } from "../play/branch.ts";
 import type { Player } from "../play/player.ts";
-import { headlineOf } from "../record/verdict.ts";
+import { headlineOf } from "../record/summary.ts";
 import { roleName } from "../record/wording.ts";
 import { termClass } from "./term_class.ts";
 

@@ -6,7 +6,7 @@ import { ALL_PARTS } from "../parts.ts";
 import type { Session } from "../play/link.ts";
 import { partsOf, progressOf } from "../play/progress.ts";
 import { leaderOf, nodeOf } from "../record/frame.ts";
-import { headlineOf } from "../record/verdict.ts";
+import { headlineOf } from "../record/summary.ts";
 import type { RuleId } from "../rules.ts";
 import { QuickActions } from "./controls.tsx";
 import { Events } from "./events.tsx";
@@ -14,10 +14,10 @@ import { Guide } from "./guide.tsx";
 import { useAddressBar, useKeyboard, usePlayback, usePlayerEvent } from "./hooks.ts";
 import { Inspector } from "./inspector.tsx";
 import { Logs } from "./logs.tsx";
-import { Ring } from "./ring.tsx";
+import { ClusterDiagram } from "./cluster_diagram.tsx";
 import { RuleDialog, ShowRule } from "./rule.tsx";
 import { Timeline } from "./timeline.tsx";
-import { Transport } from "./transport.tsx";
+import { PlaybackControls } from "./playback_controls.tsx";
 
 /** Lays out the panels, and holds the selection that they share. */
 export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
@@ -56,7 +56,7 @@ export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
         </div>
         <section id="cluster" aria-label="Cluster">
           {shown.has("terms") && <h2 id="headline">{headlineOf(frame)}</h2>}
-          <Ring
+          <ClusterDiagram
             player={player}
             shown={shown}
             start={progressOf(session).start}
@@ -72,7 +72,7 @@ export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
         </div>
         {shown.has("time") && (
           <section id="time" aria-label="Time">
-            <Transport player={player} hasDigest={hasTools} />
+            <PlaybackControls player={player} hasDigest={hasTools} />
             <Timeline player={player} />
           </section>
         )}

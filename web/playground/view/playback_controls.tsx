@@ -8,7 +8,7 @@ type Control = readonly [label: string, key: string, icon: string, onClick: () =
 const SPEEDS = [0.25, 0.5, 1, 2, 4, 16];
 
 /** Buttons to step and play, and the choice of speed. */
-export function Transport(
+export function PlaybackControls(
   { player, hasDigest }: { readonly player: Player; readonly hasDigest: boolean },
 ): VNode {
   const { frame, index, isPlaying } = player;

@@ -21,7 +21,7 @@ const NOW = "now";
  * An input for a point in the history: a time ago, a date or a revision. `revision` is its initial
  * value.
  */
-export function MomentField({ label, name, revision, offersNow }: {
+export function HistoryPointField({ label, name, revision, offersNow }: {
   readonly label: string;
   readonly name: string;
   readonly revision?: number | undefined;
@@ -30,13 +30,13 @@ export function MomentField({ label, name, revision, offersNow }: {
 }): JSX.Element {
   const nowMs = useSession().node.timeMs;
   const kinds = [...offersNow ? [NOW] : [], ...Object.keys(UNIT_MS), DATE, REVISION];
-  const [{ kind, text }, setMoment] = useState({
+  const [{ kind, text }, setPoint] = useState({
     kind: revision === undefined ? kinds[0]! : REVISION,
     text: `${revision ?? ""}`,
   });
   const choose = (next: string) => {
     const isAlike = kind in UNIT_MS && next in UNIT_MS;
-    setMoment({ kind: next, text: next === DATE ? localTime(nowMs) : isAlike ? text : "" });
+    setPoint({ kind: next, text: next === DATE ? localTime(nowMs) : isAlike ? text : "" });
   };
   const input = kind === DATE ? { type: "datetime-local", step: 1 } as const : {
     type: "number",
@@ -52,7 +52,7 @@ export function MomentField({ label, name, revision, offersNow }: {
           name={name}
           value={text}
           hidden={kind === NOW}
-          onInput={({ currentTarget }) => setMoment({ kind, text: currentTarget.value })}
+          onInput={({ currentTarget }) => setPoint({ kind, text: currentTarget.value })}
         />
       </label>
       <select
@@ -68,24 +68,24 @@ export function MomentField({ label, name, revision, offersNow }: {
 }
 
 /**
- * Returns the revision that the {@linkcode MomentField} with this name denotes; undefined if it is
+ * Returns the revision that the {@linkcode HistoryPointField} with this name denotes; undefined if it is
  * empty.
  */
-export type RevisionIn = (name: string) => Promise<number | undefined>;
+export type ResolveRevision = (name: string) => Promise<number | undefined>;
 
 /**
- * A form for {@linkcode MomentField}s. It resolves their times to revisions, and shows an error if
+ * A form for {@linkcode HistoryPointField}s. It resolves their times to revisions, and shows an error if
  * that fails, or a warning if a time is older than the history.
  */
-export function MomentForm({ onSubmit, children, ...props }: {
-  readonly onSubmit: (fields: FormFields, revisionIn: RevisionIn) => Promise<void>;
+export function HistoryPointForm({ onSubmit, children, ...props }: {
+  readonly onSubmit: (fields: FormFields, resolveRevision: ResolveRevision) => Promise<void>;
   readonly class: string;
   readonly children: ComponentChildren;
 }): JSX.Element {
   const { compactRevision } = useSession().node;
   const [notice, setNotice] = useState<{ level: string; text: string } | null>(null);
 
-  async function revisionIn(fields: FormFields, name: string): Promise<number | undefined> {
+  async function resolveRevision(fields: FormFields, name: string): Promise<number | undefined> {
     const [text = "", kind = ""] = [fields[name], fields[`${name} kind`]];
     if (text === "") return undefined;
     if (kind === REVISION) return Number(text);
@@ -100,7 +100,7 @@ export function MomentForm({ onSubmit, children, ...props }: {
 
   const submit = (fields: FormFields) => {
     setNotice(null);
-    onSubmit(fields, (name) => revisionIn(fields, name))
+    onSubmit(fields, (name) => resolveRevision(fields, name))
       .catch(({ message }) => setNotice({ level: "bad", text: message }));
   };
   return (

@@ -53,7 +53,7 @@ function isAcknowledged({ kind, outcome }: ClientRequest): boolean {
  * Describes a safety failure in a frame: two leaders in one term, or a leader that lacks an
  * acknowledged write. Returns null if there is neither.
  */
-export function harmOf(frame: Frame): string | null {
+export function findSafetyFailure(frame: Frame): string | null {
   const leader = leaderOf(frame);
   // A deposed leader may lack acknowledged writes, so only the leader of the latest term is checked.
   if (leader === undefined || frame.nodes.some(({ term }) => term > leader.term)) return null;
@@ -73,7 +73,7 @@ export function harmOf(frame: Frame): string | null {
  * Explains why the latest acknowledged write cannot be lost. Returns null if no write is
  * acknowledged, or if the run has already gone wrong.
  */
-export function safetyOf(frame: Frame): string | null {
+export function explainWriteSafety(frame: Frame): string | null {
   const write = latestWrite(frame.requests);
   if (write === undefined || frame.harm !== null || frame.violation !== null) return null;
   const durable = `x=${write.value} was on ${

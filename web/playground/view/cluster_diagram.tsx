@@ -1,15 +1,21 @@
 // The picture of the cluster: the client, nodes, links with their faults, messages in flight.
 
 import type { VNode } from "preact";
-import type { Shown } from "../parts.ts";
+import type { VisibleParts } from "../parts.ts";
 import type { Player } from "../play/player.ts";
-import { type Flight, type Frame, linkOf, nodeOf, type NodeView } from "../record/frame.ts";
+import {
+  type Frame,
+  type InFlightMessage,
+  linkOf,
+  nodeOf,
+  type NodeView,
+} from "../record/frame.ts";
 import { messageCaption, requestSince } from "./captions.ts";
 import { Client } from "./client.tsx";
 import {
-  along,
   NODES_BESIDE_CLIENT_MAX,
   type Point,
+  pointAlong,
   ringOf,
   rotate,
   translate,
@@ -19,12 +25,12 @@ import { usePlayerEvent } from "./hooks.ts";
 import { Node } from "./node.tsx";
 import { termClass } from "./term_class.ts";
 
-type Way = readonly [Point, Point];
+type LineSegment = readonly [Point, Point];
 type LinkState = ReturnType<typeof linkOf>;
 
 interface Props {
   readonly player: Player;
-  readonly shown: Shown;
+  readonly shown: VisibleParts;
   /**
    * The frame at which the current step began. A client request that had ended by then is not drawn.
    */
@@ -38,7 +44,9 @@ interface Props {
  * Draws the cluster at the current playback time. With motion off, messages stand still about
  * halfway.
  */
-export function Ring({ player, shown, start, hasMotion, selected, onSelect }: Props): VNode {
+export function ClusterDiagram(
+  { player, shown, start, hasMotion, selected, onSelect }: Props,
+): VNode {
   usePlayerEvent(player, "tick");
   const { frame } = player;
   const nowMs = hasMotion ? player.nowMs : frame.atMs;
@@ -46,9 +54,10 @@ export function Ring({ player, shown, start, hasMotion, selected, onSelect }: Pr
   const hasClient = shown.has("client") && ids.length <= NODES_BESIDE_CLIENT_MAX;
   const { points, client, viewBox } = (hasClient ? triangleOf : ringOf)(ids.length);
   const pointOf = (id: string) => points[ids.indexOf(id)]!;
-  const wayOf = (from: string, to: string): Way => [pointOf(from), pointOf(to)];
+  const wayOf = (from: string, to: string): LineSegment => [pointOf(from), pointOf(to)];
   // Labels lie above the small arrows.
-  const hasLabel = ({ message }: Flight) => Number(Boolean(messageCaption(message, shown)));
+  const hasLabel = ({ message }: InFlightMessage) =>
+    Number(Boolean(messageCaption(message, shown)));
   const flights = frame.flights.toSorted((a, b) => hasLabel(a) - hasLabel(b));
   const inspectMessages = () => {
     if (!shown.has("tools")) return;
@@ -107,10 +116,14 @@ export function Ring({ player, shown, start, hasMotion, selected, onSelect }: Pr
  * state, and otherwise as a separate arrow.
  */
 function Link(
-  { way, state, back }: { readonly way: Way; readonly state: LinkState; readonly back: LinkState },
+  { way, state, back }: {
+    readonly way: LineSegment;
+    readonly state: LinkState;
+    readonly back: LinkState;
+  },
 ): VNode {
   const isAlike = state === back;
-  const at = (share: number) => along(way, share, { aside: isAlike ? 0 : 6 });
+  const at = (share: number) => pointAlong(way, share, { aside: isAlike ? 0 : 6 });
   const [start, end] = [at(0.02), at(isAlike ? 0.5 : 0.96)];
   return (
     <g class={`link ${state}`}>
@@ -122,9 +135,9 @@ function Link(
 }
 
 function Message({ flight: { message }, shown, way, share, isDoomed }: {
-  readonly flight: Flight;
-  readonly shown: Shown;
-  readonly way: Way;
+  readonly flight: InFlightMessage;
+  readonly shown: VisibleParts;
+  readonly way: LineSegment;
   readonly share: number;
   readonly isDoomed: boolean;
 }): VNode | null {
@@ -136,7 +149,7 @@ function Message({ flight: { message }, shown, way, share, isDoomed }: {
   const isDot = label === "" || isDoomed;
   // Labels keep clear of the nodes, where those of a broadcast would cover each other.
   const margin = isDot ? 0.04 : 0.25;
-  const point = along(
+  const point = pointAlong(
     way,
     margin + share * ((isDoomed ? 0.5 : 1 - margin) - margin),
     { aside: isDot ? 0 : 9 },
