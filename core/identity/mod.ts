@@ -14,7 +14,7 @@
  * | incarnation of a member | random, for each data directory | another store   | the same store |
  * | start of a term         | its first entry, from version 9 | another history | one history    |
  *
- * A missing fact never counts as a difference. verdict.ts decides whether a node stops. All other
+ * A missing fact never counts as a difference. stop_decision.ts decides whether a node stops. All other
  * decisions are in this table:
  *
  * | Who decides | Observation                                            | Consequence            |

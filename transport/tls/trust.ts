@@ -38,7 +38,7 @@ export interface PresentedCertificates {
   readonly role: Role;
 }
 
-/** The most accepted certificate chains that one `Trust` caches. */
+/** The most accepted certificate chains that one `CertificateVerifier` caches. */
 export const DECISIONS_MAX = 4_096;
 
 /** A cached decision, and the period in which all certificates of its chain are valid. */
