@@ -56,7 +56,8 @@ export interface LeafCommand extends Described {
    */
   readonly job?: JobOf<string, string>;
   /**
-   * Lets the command handle its own usage errors. Resolves to the exit code, or returns null to
+   * Lets the command handle a command line that cannot be parsed, or has the wrong number of
+   * arguments. Errors from `run` do not come here. Resolves to the exit code, or returns null to
    * have the error reported as usual.
    */
   onWrongLine?(wrong: WrongLine): Promise<number> | null;

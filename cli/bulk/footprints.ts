@@ -49,7 +49,10 @@ class Measurement implements ChangeEstimate {
   }
 }
 
-/** Measures the deletion of prefixes. */
+/**
+ * Counts the keys under these prefixes, and estimates what deleting them would add to the history.
+ * It deletes nothing.
+ */
 export async function measureDeletion(
   client: Client,
   prefixes: readonly string[],

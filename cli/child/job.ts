@@ -59,8 +59,9 @@ export class Job {
   }
 
   /**
-   * Handles a SIGTERM that this process has received. If `isForGroup` resolves to true, the
-   * descendants in the same process group got it too, and are not sent a second one.
+   * Records that this process has received a SIGTERM, and sends no signal itself. If `isForGroup`
+   * resolves to true, the descendants in the same process group got it too, and are not sent a
+   * second one later.
    */
   onSigterm(isForGroup: Promise<boolean>): void {
     const noticedTicks = this.#clock();

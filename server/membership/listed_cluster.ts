@@ -38,10 +38,11 @@ export function isListedUrl({ members, url }: NodeConfig, nodeId: NodeId): boole
 }
 
 /**
- * Checks the settings of a node without data. Its advertised URL must match the one in `--cluster`.
- * Only a member with data may differ, which means that it has moved.
+ * Checks that a node without data advertises the URL that `--cluster` lists for it. A member that
+ * has moved may differ, so callers skip this check if it has data, or if it heals at the URL that
+ * the cluster records for it.
  *
- * @throws {ConfigError} if the two URLs differ
+ * @throws {ConfigError} if it advertises another URL
  */
 export function checkListedUrl(config: NodeConfig, nodeId: NodeId): void {
   if (isListedUrl(config, nodeId)) return;

@@ -31,7 +31,10 @@ export interface LinkObserverOptions {
   readonly onEvent: (event: NodeEvent) => void;
 }
 
-/** A failed attempt to connect to a peer, after which no link to that peer has opened. */
+/**
+ * A failed connection attempt, by this node or by another that it refused, after which no link
+ * between the two has opened.
+ */
 interface Failure {
   readonly peer: NodeId;
   readonly reason: string;

@@ -32,7 +32,10 @@ export interface Snapshot {
   readonly keys: readonly WantedFile[];
 }
 
-/** Updates the folder and runs the reload command, once or with `--watch` for each new revision. */
+/**
+ * Writes the keys to the folder, and runs the reload command if files have changed or an earlier
+ * reload is still due. With `--watch`, one instance serves all pulls.
+ */
 export class Puller {
   /** Whether the next pull deletes the files that have no key. */
   mayDelete: boolean;

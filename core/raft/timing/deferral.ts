@@ -28,8 +28,8 @@ function deferralMsOf({ windows }: TimingState): number {
 
 /**
  * Returns the time at which a follower is due to get new entries. A follower that the last commit
- * did not wait for gets them later, in fewer and larger appends. That ends once it is again among
- * the fastest quorum.
+ * did not wait for gets them later, in fewer and larger appends, unless it serves reads. That ends
+ * once it is again among the fastest quorum.
  */
 export function appendDueMsOf(state: TimingState, progress: FollowerView): number {
   const { deferral, nextIndex } = progress;

@@ -32,8 +32,9 @@ export function successorAmong<Follower extends FollowerView>(
 }
 
 /**
- * Returns the target of a leadership transfer: `target` if it is an active voter, or without a
- * target the nearest active voter that keeps up. Null if there is none.
+ * Returns the target of a leadership transfer: `target` if it is an active voter. Without a target,
+ * returns the nearest active voter that keeps up, or else the active voter with the longest log.
+ * Null if no active voter fits.
  */
 export function transferTargetOf(
   state: TimingState,
@@ -60,8 +61,8 @@ export function transferDeadlineMs(state: TimingState): number {
 }
 
 /**
- * Whether a follower has as many entries as `best`, or acknowledges appends at most one round trip
- * later.
+ * Whether the leader is pipelining to a follower, and that one has as many entries as `best` or
+ * acknowledges appends at most one round trip later.
  */
 function keepsUp(
   progress: FollowerView,

@@ -1,6 +1,7 @@
 // The part of a node's state that the files of this folder get. They decide when something happens:
 // when to campaign, step down, transfer the leadership or send a message. Raft is safe under any
-// timing (§5.6), so a mistake here can cost an election or some latency, but no committed entry.
+// timing (§5.6), so a mistake here can make the cluster slow or unavailable, and so let key leases
+// expire, but cannot lose a committed entry.
 //
 // These types keep it that way. They can write only timers and measurements. They cannot reach the
 // outbox, and cannot change the term, the vote, the log, a match index or the commit index.
