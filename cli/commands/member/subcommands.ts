@@ -124,7 +124,7 @@ async function addOrReplaceMember(
   });
   const found = memberAt(url, response);
   if (found === undefined) {
-    throw new Error(`Cannot find the new member at ${url}: It has already been removed`);
+    throw new Error(`The member at ${url} was added, but has since been removed`);
   }
   const { id, incarnation } = found;
   const replaced = request.replace?.[0]?.id;

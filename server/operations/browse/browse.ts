@@ -100,7 +100,7 @@ export const search = operation("search", {
     values: flag.optional().meta({ description: "Whether to search the values too." }),
     wholeKey: flag.optional().meta({
       description:
-        "Whether a match in a key may begin in the prefix, so that a key's full name finds it.",
+        "Whether a match may start inside `prefix`, so that a search for a full key finds it.",
     }),
     ignoreCase: flag.optional().meta({
       description: "Whether to ignore the case of Latin, Greek and Cyrillic letters.",
