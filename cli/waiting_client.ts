@@ -7,7 +7,7 @@ import { printable } from "./terminal/printable.ts";
 
 /** Callbacks for the failures that a waiting client survives. */
 interface WaitListeners {
-  /** Called with each error that the client retries. */
+  /** Called with the reason why the client waits or retries, once for each cause. */
   readonly onError?: (error: Error) => void;
   /** Called if no node is running at the start. */
   readonly onAllRefused?: () => void;
@@ -24,7 +24,8 @@ export interface WaitingClient extends AsyncDisposable {
 }
 
 /**
- * Opens a client for a long-running command. It prints a note about each error that it retries.
+ * Opens a client for a long-running command. It prints a note about each cause of a long wait or of
+ * repeated attempts.
  *
  * @throws {UsageError} if an endpoint is not a URL
  */

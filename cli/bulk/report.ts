@@ -13,15 +13,18 @@ export interface AppliedChange {
   readonly measured: Pick<ChangeEstimate, "unrestorable" | "isUndoAtomic">;
   /** The rollbacks that together undo it, in the order of their revisions; at least one. */
   readonly rollbacks: readonly RollbackLine[];
-  /** Whether to print the rollback commands. False if they would not undo just this change. */
+  /**
+   * Whether to print the rollback commands. False if they would restore nothing, or would also
+   * revert the writes of others.
+   */
   readonly showsUndo: boolean;
   readonly json: object;
   readonly text: string;
 }
 
 /**
- * Prints the result of a change and the command that undoes it. Returns whether the history still
- * allows that undo.
+ * Prints the result of a change and, if `showsUndo` is set and the history may still allow it, the
+ * command that undoes it. Returns whether the history allows that undo.
  */
 export async function reportChange(
   invocation: Invocation,

@@ -59,7 +59,7 @@ async function cluster(
   }, readMemoryLimits().memoryBytes);
   checkNotInProject(plan.dataDir, context);
   if (nodesBelow(plan.dataDir).length > 0) {
-    // Loaded when needed: other commands start faster without the storage.
+    // Loaded when needed: a new cluster and the help start faster without the storage.
     const { fitToMembers } = await import("./cluster/existing_members.ts");
     plan = await fitToMembers(plan, invocation);
   }

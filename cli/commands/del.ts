@@ -81,7 +81,8 @@ async function del(invocation: Invocation<"dry-run" | "prefix" | "yes">): Promis
 
 /**
  * Warns if exactly two keys are given and other keys lie between them. etcdctl would take them as a
- * range, and keep the second key. A person must confirm; a script only gets a note.
+ * range, and keep the second key. A person must confirm; a script only gets a note. With `--json`
+ * nothing is checked.
  *
  * @throws {CommandFailure} if the person does not agree
  */
@@ -145,7 +146,7 @@ async function deleteInTxn(
 
 /**
  * Measures the deletion, and starts the check of whether it can be undone. The modules are imported
- * here because they would slow down the start of every command.
+ * here because they would slow down a `del` without `--prefix`.
  */
 async function prepare(invocation: Invocation, client: Client, prefixes: readonly string[]) {
   const { measureDeletion } = await import("../bulk/footprints.ts");

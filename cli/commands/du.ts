@@ -68,7 +68,7 @@ async function du(
   }
   await using client = connectFor(invocation, { isLong: true });
   const { prefixes, options, node } = await planScan(invocation, { client, argument });
-  // Imported here, because the module would slow down the start of every command.
+  // Imported here, because the module would slow down the help, which loads all commands.
   const { largestRows, rowsByName } = await import("./du/rows.ts");
   const rowsOf = sort === "size" ? largestRows : rowsByName;
   let isEmpty = true;

@@ -2,7 +2,7 @@
 
 import { type Command, defineCommand } from "../command.ts";
 
-/** Loaded on demand, because these modules would slow down the start of every command. */
+/** Loaded on demand, because these modules would slow down the help, which loads all commands. */
 const views = () => import("./queue/views.ts");
 const changes = () => import("./queue/changes.ts");
 

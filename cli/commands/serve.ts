@@ -127,7 +127,7 @@ async function waitForReader(write: Promise<unknown>): Promise<void> {
   clearTimeout(timer);
 }
 
-/** Loads the server when needed: `raftkv get` starts faster without it. */
+/** Loads the server when needed: `raftkv --help` starts faster without it. */
 const loadServer = () => import("@raftkv/server");
 
 /**

@@ -1,7 +1,7 @@
 // The transport of a command's client. It finds out why nodes cannot be reached.
 //
-// It connects to this machine directly: the runtime would send these requests through the proxy in
-// `HTTP_PROXY`, which cannot reach the loopback address of this machine.
+// It makes plain connections to this machine directly: the runtime would send these requests
+// through the proxy in `HTTP_PROXY`, which cannot reach the loopback address of this machine.
 
 import { ApiError } from "@raftkv/core/api";
 import type { ConnectOptions } from "@raftkv/client";
@@ -25,7 +25,7 @@ export interface TransportHost extends ClientCredentials {
   readonly endpoints: readonly string[];
   /** Reads a variable of the environment. */
   readonly env: ReadVariable;
-  /** Called once if all endpoints refuse connections. */
+  /** Called once if all endpoints refuse connections before any response has arrived. */
   readonly onAllRefused: () => void;
   /**
    * Called with a hint to show if the current request fails, such as a proxy or TLS problem; empty
@@ -35,8 +35,8 @@ export interface TransportHost extends ClientCredentials {
 }
 
 /**
- * Returns the `fetch` and WebSocket options for a command's client. They bypass proxies for this
- * machine, use the command's certificates, and diagnose failed connections.
+ * Returns the `fetch` and WebSocket options for a command's client. They bypass proxies for plain
+ * connections to this machine, use the command's certificates, and diagnose failed connections.
  */
 export function clientTransport(
   host: TransportHost,

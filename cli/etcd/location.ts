@@ -20,7 +20,7 @@ export const ETCD_FLAGS = [
 /** The name of one of {@linkcode ETCD_FLAGS}. */
 export type EtcdOption = OptionName<(typeof ETCD_FLAGS)[number]>;
 
-/** Returns the first flag for etcd on a command line, or undefined. */
+/** Returns the name of a flag for etcd that the command line has; undefined if it has none. */
 export function etcdFlagIn({ flags }: Invocation<never, EtcdOption>): string | undefined {
   return ETCD_FLAGS.find(({ name }) => flags.get(name) !== undefined)?.name;
 }

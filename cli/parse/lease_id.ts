@@ -6,7 +6,7 @@
  */
 export async function leaseIdIn(text: string): Promise<string> {
   if (!/^[\da-f]{16}$/.test(text) || /^[1-9]\d*$/.test(text)) return text;
-  // Imported here, because the module would slow down the start of every command.
+  // Imported here, because the module would slow down the start of `put` and `lease`.
   const { leaseIdOf } = await import("@raftkv/core/kv");
   const id = BigInt.asIntN(64, BigInt(`0x${text}`));
   return `${leaseIdOf(Number.isSafeInteger(Number(id)) ? Number(id) : id)}`;

@@ -46,8 +46,8 @@ export async function confirm(invocation: Invocation<"yes">, question: Question)
 }
 
 /**
- * Prints `warning`, unless it is null. A person at a terminal must then confirm; a script
- * continues.
+ * Prints `warning`, unless it is null. A person at a terminal must then confirm, unless `--yes` is
+ * given; a script continues. With `--json` it does nothing.
  *
  * @param options `subject` tells the person in a sentence what the command is about to do.
  * @throws {CommandFailure} if the person does not agree

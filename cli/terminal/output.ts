@@ -54,7 +54,7 @@ export class Output {
    * Writes a result as JSON or as text, after the prefix if there is one.
    *
    * @throws {CommandFailure} with exit code 3 if the command makes changes, and its result cannot
-   * be written
+   * be written for another reason than that the reader has exited
    */
   async result({ json, text }: Result, prefix = ""): Promise<void> {
     try {
@@ -85,7 +85,7 @@ export class Output {
     await stdout.write(`${this.isJson && stdout.isTerminal ? printableJsonText(lines) : lines}\n`);
   }
 
-  /** Writes a note for a person, while the command continues. */
+  /** Writes a note for a person, while the command continues. With `--json` it writes nothing. */
   async note(text: string): Promise<void> {
     if (this.isJson) return;
     const { stderr } = this.#context;

@@ -4,7 +4,10 @@ import { DEFAULT_RETENTION_POLICY as DEFAULTS, type RetentionPolicy } from "@raf
 import { byteSize, duration, integer, type Setting, type SettingReader } from "./config_sources.ts";
 import { formatSize } from "./size_units.ts";
 
-/** The memory and history limits of a node. Each field is absent unless the operator has set it. */
+/**
+ * The memory and history limits of a node. Each field is absent unless the operator has set it,
+ * until `fitToMemory` fills in the first two.
+ */
 export interface MemoryConfig {
   /** The memory that the node may use. Default: its cgroup's limit, or the machine's memory. */
   readonly memoryBytes?: number;
@@ -15,7 +18,7 @@ export interface MemoryConfig {
   readonly quotaBytes?: number;
   /** The age at which revisions are compacted while this node is the leader. */
   readonly historyMsMax?: number;
-  /** The maximum number of revisions in the history. */
+  /** The number of revisions to which the history is compacted once it has 10 % more. */
   readonly historyRevisionsMax?: number;
   /** The most memory that the history may take. */
   readonly historyBytesMax?: number;

@@ -16,8 +16,9 @@ import {
 } from "./credential_files.ts";
 
 /**
- * Which connections a node with a certificate accepts. `optional`: with or without TLS, for use
- * while a cluster migrates. `required`: only TLS. `mutual`: only TLS with a client certificate.
+ * Which connections a node with a certificate serves, apart from health probes. `optional`: with or
+ * without TLS, for use while a cluster migrates. `required`: only TLS. `mutual`: only TLS with a
+ * client certificate.
  */
 export type TlsMode = "optional" | "required" | "mutual";
 
@@ -34,11 +35,11 @@ export interface TlsConfig extends TlsFiles {
 
 /** The credentials of a node. It reads the files again when they change. */
 export interface SecurityConfig {
-  /** The secret that all members share; null if only this machine can reach the node. */
+  /** The secret that all members share; it may be null only if no other machine can reach the node. */
   readonly secret: string | null;
   /** The file that the secret comes from. */
   readonly secretFile?: NamedFile;
-  /** The file of a token with all rights. A node that has one serves no request without a token. */
+  /** The file of a token with all rights. A node that has one requires authentication. */
   readonly rootTokenFile?: NamedFile;
   /** The root token itself, which an embedding program may give in place of the file. */
   readonly rootToken?: string;

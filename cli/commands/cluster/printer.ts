@@ -1,5 +1,4 @@
-// Prints the events of a local cluster, each prefixed with the id of its node, and without
-// duplicates.
+// Prints the events of a local cluster, each with the id of its node. Text output omits duplicates.
 
 import { nameOf } from "@raftkv/core/raft";
 import { describeReport, isTentative, type NodeReport } from "@raftkv/server/log/internal";

@@ -17,8 +17,8 @@ export function needsEtcdApi(pair: Pair, format: Format): boolean {
 }
 
 /**
- * Converts a pair that only etcd's API can store. Returns null if the native API accepts the pair,
- * or if neither API does.
+ * Converts a pair for etcd's API if it is too large for the native one, or its key is not UTF-8.
+ * Returns null otherwise, or if the value is neither text nor bytes, or the pair cannot be encoded.
  */
 export function asEtcdOnlyPair({ key: name, value: raw }: Pair): EtcdPair | null {
   // UTF-8 takes at most three bytes for each UTF-16 code unit.

@@ -40,9 +40,10 @@ const ALREADY_MADE_ERROR_CODES: ReadonlySet<string> = new Set([
 const PAUSE_MS = 100;
 
 /**
- * Requests a membership change. If the outcome is unknown, it reads the member list, and succeeds
- * if that shows the change. It does the same after a refusal if a joining or moving node may have
- * made the change first, unless `--expected-index` is given.
+ * Requests a membership change. If the outcome is unknown and the change was not in effect before,
+ * it reads the member list, and succeeds if that shows the change. It also does so after an unknown
+ * outcome or a refusal if a joining or moving node may have made the change first, unless
+ * `--expected-index` is given.
  */
 export async function changeMembers(
   invocation: Invocation<never, "expected-index">,

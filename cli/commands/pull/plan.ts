@@ -138,7 +138,7 @@ type Location =
 
 /** All entries of the target folder, grouped by whether a pull may delete them. */
 interface Listing {
-  /** The regular files that are not hidden, excluded or spared. */
+  /** The regular files that are not hidden, excluded or protected. */
   readonly files: string[];
   /** The folders that were read, each listed after its subfolders. */
   readonly folders: string[];

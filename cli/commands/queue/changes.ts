@@ -83,8 +83,8 @@ async function select(
 }
 
 /**
- * Runs a retry or discard with a progress bar. If it stops early, the error says how many messages
- * are done.
+ * Runs a retry or discard with a progress bar. If it stops partway, the error says how many
+ * messages are done.
  */
 async function apply(
   { context, output }: Invocation,

@@ -70,7 +70,7 @@ export function newPoint({ last }: SnapshotPoint, members: readonly Member[]): S
 
 /**
  * Returns the new cluster's id. It is the same on all members that restore the same file with the
- * same member list and `--cluster-name`, and different for all other clusters.
+ * same member list, `--cluster-name` and `--bump-revision`, and different for all other clusters.
  *
  * @param parts The digest of the backup, the members, `--cluster-name` and `--bump-revision`.
  * @returns 32 lower-case hex digits

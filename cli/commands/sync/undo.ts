@@ -8,7 +8,7 @@ import type { SyncResult } from "./write.ts";
 
 /**
  * Returns a warning if undoing the sync would also revert writes by other clients; null if it would
- * not, or if the undo cannot be planned.
+ * not, if the undo cannot be planned, or with `hasOtherWriter`, when no undo is offered.
  */
 export async function undoWarning(
   client: Client,

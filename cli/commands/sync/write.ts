@@ -32,7 +32,7 @@ export interface SyncResult {
   readonly written: number;
   /** The last revision before the writes of the sync. */
   readonly to: number;
-  /** The revision of the last write of the sync. */
+  /** The revision of the last write of the sync; with `hasOtherWriter`, that of the last plan. */
   readonly until: number;
   /**
    * Whether another client made some of the planned changes meanwhile, so that an undo would also
@@ -108,8 +108,8 @@ export class SyncWriter {
   }
 
   /**
-   * Writes the changes round by round. Returns the revision of the last write, or the conflict that
-   * stopped it.
+   * Writes the changes round by round. Returns the revision of the last write, or the failure that
+   * stopped it if a new plan found a conflict or could not be made.
    */
   async #writeRounds(
     rounds: readonly (readonly RollbackChange[])[],
@@ -150,8 +150,8 @@ export class SyncWriter {
 
   /**
    * Commits all changes in one transaction, on condition that nothing below the prefix has changed
-   * since the plan. Returns the revision; null if the prefix has changed, or is too large to
-   * compare.
+   * since the plan. Returns the revision; null if the prefix has changed or is too large to
+   * compare, or the plan's revision is compacted.
    */
   async #commitIfPrefixIsUnchanged(): Promise<number | null> {
     const { source: { prefix }, revision, changes } = this.#plan;
