@@ -121,7 +121,9 @@ export interface TransportEvents {
   readonly onMessage: (from: NodeId, message: Uint8Array) => void;
   /** Reports that a peer is connected; `incarnation` is the id of its data directory, if known. */
   readonly onPeerUp: (peer: NodeId, incarnation: string | null) => void;
-  /** Reports that a connection broke or was refused. The peer may still be running. */
+  /**
+   * Reports that a connection broke, or an attempt to open one failed. The peer may still be running.
+   */
   readonly onPeerDown: (peer: NodeId, reason: string) => void;
   /**
    * Called repeatedly while a large message is in transit, when a part of it has arrived. With
@@ -134,8 +136,9 @@ export interface TransportEvents {
    */
   readonly onRunsTwice?: (peer: NodeId) => void;
   /**
-   * Called when this node has refused an incoming connection that claims the id `peer`, at most
-   * once for each id and reason.
+   * Called when this node has refused an incoming connection that claims the id `peer`, at most once
+   * for each id and reason. A transport may leave out routine refusals, and limit the number of
+   * reports.
    */
   readonly onPeerRefused?: (peer: string, reason: string) => void;
 }

@@ -1,6 +1,6 @@
 /**
- * All limits of the store, and the relations between them. This is a separate entry point because
- * importing `mod.ts` would bring all of Raft into a client's bundle.
+ * The shared limits of the store, and the relations between them. This is a separate entry point
+ * because importing `mod.ts` would bring all of Raft into a client's bundle.
  *
  * @module
  */

@@ -16,7 +16,7 @@ export function drawId(random: Random): number {
 /**
  * Creates a PCG-XSH-RR 64/32 generator (O'Neill 2014): 64 bits of state, 32 bits of output.
  *
- * @param seed Any number or bigint; equal seeds give equal sequences.
+ * @param seed Any integer, as a number or a bigint; equal seeds give equal sequences.
  */
 export function pcg32(seed: number | bigint): Random {
   const start = BigInt.asUintN(64, INCREMENT + BigInt.asUintN(64, BigInt(seed)));

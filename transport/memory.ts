@@ -32,7 +32,10 @@ interface Link {
   readonly waiting: Map<NodeId, number>;
 }
 
-/** Connects transports in one process. Two nodes are linked while each is a peer of the other. */
+/**
+ * Connects transports in one process. Two nodes are linked while each is a peer of the other, unless
+ * their link is cut.
+ */
 export class MemoryHub {
   readonly #defer: (task: () => void) => void;
   readonly #sendBufferBytesMax: number;

@@ -26,7 +26,10 @@ export interface MeshOptions {
   readonly clusterId: string;
   /** This node's id: 1 to 64 bytes. */
   readonly nodeId: NodeId;
-  /** The id of this node's data directory: 32 hex digits. Peers do not check it if it is absent. */
+  /**
+   * The id of this node's data directory: 32 hex digits. If it is absent, a peer that expects one
+   * refuses this node.
+   */
   readonly incarnation?: string;
   /** The secret of the cluster. Without one, anybody who reaches the port can join as a member. */
   readonly secret?: string;
@@ -255,8 +258,8 @@ export class SocketMesh implements Mesh {
 
 /**
  * Whether this node dials the peer: the one with the smaller id does. If both did, each could keep
- * a different connection and close the other's. The other node dials only while the first cannot
- * know its address.
+ * a different connection and close the other's. The other node dials only while the first may not
+ * know its address (`isUnaware`), or to prove the URL of the first (`mustBeDialed`).
  */
 function isDialer(self: string, peer: string): boolean {
   return self < peer;

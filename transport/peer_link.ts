@@ -42,8 +42,8 @@ export interface LinkReport {
 interface Failure {
   readonly reason: string;
   /**
-   * Whether the handshake or the DNS lookup failed, which an operator must fix. Each new such
-   * reason is reported.
+   * Whether the handshake, DNS, TLS or the HTTP upgrade failed in a way that an operator may have to
+   * fix. Each new such reason is reported, up to `REPORTS_MAX`.
    */
   readonly refused: boolean;
   /**
@@ -121,10 +121,10 @@ export class PeerLink {
   }
 
   /**
-   * Whether to accept a connection that the peer dials. If this node is the dialer, it accepts one
-   * only until a socket of its own has connected, so that one side decides which of two sockets
-   * becomes the link. An open link that this node has dialed is never replaced, since this node
-   * cannot tell whether the new connection comes from a copy of the peer.
+   * Whether to accept a connection that the peer dials; never with `mustBeDialed`. If this node is
+   * the dialer, it accepts one only until a socket of its own has connected, so that one side decides
+   * which of two sockets becomes the link. An open link that this node has dialed is never replaced,
+   * since this node cannot tell whether the new connection comes from a copy of the peer.
    */
   get mayPeerDial(): boolean {
     if (this.#peer.mustBeDialed === true || (this.isUp && this.#dialedUrl !== null)) return false;
@@ -182,8 +182,9 @@ export class PeerLink {
   }
 
   /**
-   * Makes the next attempt use `url`, where peer discovery has just found the peer. An attempt at
-   * another URL is aborted, since a silent one would last until its timeout.
+   * Makes the next attempt use `url`, where peer discovery has just found the peer. An attempt that
+   * is still connecting to another URL is aborted, unless discovery had found that URL too. A silent
+   * attempt would otherwise last until its timeout.
    */
   onFoundAt(url: string): void {
     if (this.isUp || this.#peer.mustBeDialed === true) return;

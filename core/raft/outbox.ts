@@ -37,8 +37,8 @@ export interface Ready<Token> {
    */
   readonly persist: PersistBatch | null;
   /**
-   * The transport sends these messages only after `persist` is durable, since they grant a vote or
-   * acknowledge entries in it. If the write fails, the host must not send them.
+   * The transport sends these messages only after `persist` is durable, since they depend on its
+   * term, vote or entries. If the write fails, the host must not send them.
    */
   readonly sendAfterPersist: readonly Envelope<RaftMessage>[];
   /**

@@ -37,8 +37,7 @@ interface StartedRequest extends WaitingRequest<AdminRequest> {
 }
 
 /**
- * A request that a peer has forwarded is dropped after this many milliseconds. No client waits that
- * long.
+ * A request that a peer has forwarded times out after this many milliseconds. No client waits longer.
  */
 const PEER_TIMEOUT_MS = 60_000;
 

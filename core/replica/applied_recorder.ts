@@ -4,7 +4,7 @@
 
 import { INDEX_ZERO, type LogIndex, type LogPosition } from "../raft/ids.ts";
 
-/** The shortest time between two records, in milliseconds. */
+/** The shortest time between choosing two positions to record, in milliseconds. */
 const INTERVAL_MS = 1_000;
 
 /**

@@ -1,10 +1,11 @@
-// Keeps a restarted node from serving older data than it served before. A node starts from a
-// snapshot or from nothing, and must not show that state to clients.
+// Keeps a restarted node from serving an old state. A node starts from a snapshot or from nothing,
+// and must not show that state to clients.
 //
 // It has caught up (`hasState`) once it has applied the last entry that its previous run recorded
-// as applied, which needs no leader. Without such a record, it must first get a read index and
-// apply up to it, since that covers everything it can have served before. A sole voter always uses
-// a read index, for which it needs no other node.
+// as applied, which needs no leader if its log has that entry. After a crash, the record may be about
+// a second old. Without a record, the node must first get a read index and apply up to it, since that
+// covers everything it can have served before. A sole voter always uses a read index, for which it
+// needs no other node.
 
 import type { RaftTiming } from "../raft/options.ts";
 import type { LogIndex, LogPosition } from "../raft/ids.ts";

@@ -39,8 +39,8 @@ import type { ReplicaOutput } from "./output.ts";
 const PAUSE_MS_MIN = 5_000;
 
 /**
- * The pause between rounds is this multiple of the slowest member's hashing time. That member thus
- * spends 0.5 % of a core on hashing.
+ * Within its bounds, the pause between rounds is this multiple of the slowest member's hashing time.
+ * That member thus spends 0.5 % of a core on hashing.
  */
 const PAUSE_PER_HASHING_TIME = 200;
 

@@ -1,5 +1,5 @@
-// Compares the states of the replicas. Once per heartbeat, the leader sends the hash of its state
-// after the last applied entry. A replica with another hash requests the hashes of all members,
+// Compares the states of the replicas. At most once per heartbeat, the leader sends the hash of its
+// state after the last applied entry. A replica with another hash requests the hashes of all members,
 // since the leader may be the one that is wrong. A replica stops if no majority shares its hash.
 //
 // Hashes are cumulative: states that differ once differ after every later entry. Lost messages and

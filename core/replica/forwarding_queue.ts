@@ -156,8 +156,8 @@ export class ForwardingQueue<Body> {
 
   /**
    * Starts the waiting requests if this node leads, else forwards them to the leader. They keep
-   * waiting during a leadership transfer. If `start` returns "hold" for a request, that one and
-   * those behind it keep waiting too.
+   * waiting during a leadership transfer. If `start` returns "hold" for a request, that one and those
+   * behind it keep waiting too, except for the state machine's own.
    *
    * They also wait while requests of an earlier term are undecided: either forwarded ones, or
    * entries in this node's own log (`isUndecided`). Those requests may be proposed again, and must
@@ -202,9 +202,9 @@ export class ForwardingQueue<Body> {
   }
 
   /**
-   * Queues a request again that provably had no effect. This applies only to this node's clients. A
-   * request of a peer or of the state machine fails as `lost`, and its sender decides whether to
-   * retry.
+   * Queues a request again that provably had no effect. This applies only to this node's clients, and
+   * not while the node stops. A request of a peer or of the state machine fails as `lost`, and its
+   * sender decides whether to retry.
    */
   retry({ origin, body }: WaitingRequest<Body>): void {
     if (origin.kind !== "client") return this.fail(origin, "lost");

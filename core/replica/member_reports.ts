@@ -105,7 +105,7 @@ export class MemberReports {
   }
 
   /**
-   * Requests reports from all peers once a second. A leader requests them with every heartbeat
+   * Requests reports from all peers once a second. A leader requests them up to twice per heartbeat
    * while one of the state machine's deadlines is near.
    */
   flush(

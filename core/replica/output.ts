@@ -27,7 +27,7 @@ export class ReplicaOutput<Result> {
     this.#replies.push({ kind: "failed", requestId, reason });
   }
 
-  /** Gives the host storage work to do. */
+  /** Gives the host background work to do. */
   addTask(task: StorageTask): void {
     this.#tasks.push(task);
   }

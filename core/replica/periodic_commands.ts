@@ -11,7 +11,7 @@ type Leader = Pick<RaftNode<unknown>, "heartbeatDueMs">;
 
 /**
  * Calls the state machine's `maintenance` on the leader, and proposes the commands that it returns.
- * The calls coincide with heartbeats, so that a leader wakes once for both.
+ * The regular calls coincide with heartbeats, so that a leader wakes once for both.
  */
 export class PeriodicCommands {
   readonly #machine: StateMachine<unknown>;

@@ -43,8 +43,8 @@ export class RaftView {
   }
 
   /**
-   * The match index of each follower that lacks entries, except followers that are being sent a
-   * snapshot.
+   * The match index of each follower that lacks entries, except followers that wait for a snapshot or
+   * have received a part of one.
    */
   get laggingFollowers(): ReadonlyMap<NodeId, LogIndex> {
     return this.#node.laggingFollowers;
@@ -70,7 +70,10 @@ export class RaftView {
     return this.#node.isConfigurationCommitted;
   }
 
-  /** The nodes to keep connections to: the other members, and removed ones that do not know it yet. */
+  /**
+   * The nodes to keep connections to: the other members, and removed ones until their removal is
+   * committed.
+   */
   get peers(): readonly Member[] {
     return this.#node.peers;
   }

@@ -129,9 +129,9 @@ export class ReadIndexRequests {
   }
 
   /**
-   * Sends one read index request for all waiting reads. It asks for a quorum check if any of them
-   * needs one, and else accepts a lease. If no new reads wait, it repeats the last request with the
-   * same id.
+   * Sends one read index request for all waiting reads. It asks for a quorum check if any of them, or
+   * an earlier request without a response, needs one, and else accepts a lease. If no new reads wait,
+   * it repeats the last request with the same id.
    */
   #sendQuery(leader: NodeId, nowMs: number): void {
     const linearizable = this.#takeWaiting("linearizable");

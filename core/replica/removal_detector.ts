@@ -23,8 +23,9 @@ export class RemovalDetector {
   }
 
   /**
-   * Whether the node was a member and the current configuration does not contain it. A new node is not
-   * removed: it reads older configurations before the first one that contains it.
+   * Whether the node was a member and the current configuration, which must not be joint, does not
+   * contain it. A new node is not removed: it reads older configurations before the first one that
+   * contains it.
    */
   get isRemoved(): boolean {
     return this.#wasMember && !this.#isMember && this.#configuration !== null &&

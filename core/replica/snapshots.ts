@@ -104,7 +104,7 @@ export class Snapshots {
     this.#output.addTask({ kind: "save_snapshot", point: state.point, slices });
   }
 
-  /** Handles a stored snapshot: the log that only older snapshots need is deleted. */
+  /** Handles a stored snapshot: the log is deleted up to the snapshot before it. */
   onSaved(meta: SnapshotMeta): void {
     const through = this.#policy.onSaved(meta);
     this.#onNewest(meta);
@@ -130,7 +130,7 @@ export class Snapshots {
     this.#policy.onUnloadable();
   }
 
-  /** Handles a snapshot of the leader that replaced the state. */
+  /** Handles a received snapshot that replaced the state. */
   onInstalled(meta: SnapshotMeta): void {
     this.#policy.onInstalled(meta);
     this.#onNewest(meta);

@@ -74,8 +74,8 @@ export interface JoinResult {
 }
 
 /**
- * Asks the cluster to add this node as a learner, and retries until a member responds. An
- * interrupted attempt can be repeated: the node takes over a learner at its URL that no node has
+ * Asks the cluster to add this node as a learner, and retries until it is added or refused for good.
+ * An interrupted attempt can be repeated: the node takes over a learner at its URL that no node has
  * used yet.
  *
  * @throws {JoinRefusedError} if the cluster refuses to add it

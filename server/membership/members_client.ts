@@ -1,4 +1,4 @@
-// Reads or changes the members of a cluster over HTTP, for a node that no member is connected to.
+// Reads or changes the members of a cluster over HTTP, which needs no link with a member.
 
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { MemberList } from "@raftkv/core/internal";

@@ -21,8 +21,8 @@
 // - A joining node becomes a voter only after the leader has dialled its URL, so a wrong URL costs
 //   no quorum. The link itself is the proof: a separate probe could meet another process.
 // - Two members share a URL only while one replaces the other.
-// - A node believes that it was removed only from its own log, or from a linearizable read at
-//   another node. A discovery message is not enough, since its configuration may be uncommitted.
+// - A node with data believes that it was removed only from its own log, or from a linearizable read
+//   at another node. A discovery message is not enough, since its configuration may be uncommitted.
 //
 // A node trusts the response at a member's URL. Whoever can respond there can stop the node, but
 // cannot corrupt it. `https:` URLs prevent that.

@@ -130,8 +130,8 @@ export class PeerDiscovery implements DiscoveryRounds {
   }
 
   /**
-   * Whether the node has no leader, or cannot be sure that it has one: a learner does not notice
-   * that its leader stepped down.
+   * Whether the node has no leader, or is a non-voter that its log does not list at its URL. Such a
+   * node cannot be sure that it has a leader: a learner does not notice that its leader stepped down.
    */
   get #isSearchingForLeader(): boolean {
     const { replica: { id, leaderId, configuration, members }, url } = this.#options;
@@ -167,9 +167,9 @@ export function discoveryPauseMs({ electionTimeoutMsMin }: RaftTiming): number {
  * Returns the configuration that the node sends in peer discovery: the latest one that includes the
  * node, with the last entry at which it applies.
  *
- * A voter whose removal is not committed may be the only one that can win an election (M-7), so it
- * sends the previous configuration. Any other node that is not a member sends position zero, for
- * which no peer admits it.
+ * A voter whose removal is not committed may be the only one that can win an election (M-7), so any
+ * node whose removal is not committed sends the previous configuration. Any other node that is not a
+ * member sends position zero, for which no peer admits it.
  */
 function announcedConfigurationOf(
   replica: Replica<unknown>,

@@ -57,7 +57,7 @@ export interface RemovalCheckOptions extends MembersClientOptions {
  * Checks whether this node is still a member. It watches its own log for a removal, and
  * periodically asks each peer that it has no link with for the member list. It does so even if it
  * has a leader, since a removed member can elect one together with a clone. A node that has had no
- * leader for a whole pause asks at every URL that it knows.
+ * leader for a whole pause asks all its peers and the nodes in its settings.
  */
 export class RemovalCheck {
   readonly #options: RemovalCheckOptions;
@@ -99,8 +99,9 @@ export class RemovalCheck {
   }
 
   /**
-   * Handles a discovery message. If the sender records a different data directory for this node,
-   * reads the sender's member list linearizably, to confirm that it has a quorum.
+   * Handles a discovery message. If this node is a sole voter, and the sender records a different
+   * data directory for it, reads the sender's member list linearizably, to confirm that it has a
+   * quorum.
    */
   onDiscoveryMessage(
     { from: witness, url, configuration: { members } }: AuthenticatedDiscoveryMessage,
@@ -196,8 +197,9 @@ export class RemovalCheck {
   }
 
   /**
-   * Asks the cluster to record this node's current URL, so that the members dial it there. Members
-   * of the first release need this request; later releases also accept a connection from the node.
+   * Asks the cluster to record this node's URL if `--advertise` has changed it, so that the members
+   * dial it there. Members of the first release need this request; later releases also accept a
+   * connection from the node.
    */
   async #updateUrl(memberUrl: string, { members }: MemberList): Promise<void> {
     const { replica: { id }, url, isAdvertised } = this.#options;

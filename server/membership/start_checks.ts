@@ -40,9 +40,10 @@ export async function checkListedCluster(
 }
 
 /**
- * Repeats `checkListedCluster` for a minute, since nodes that start together do not respond to each
- * other at first. It also warns that `--cluster` adds no members to a node that has run alone.
- * Rejects when the node stops.
+ * If the node is the only member of its cluster but `--cluster` lists a different one, repeats
+ * `checkListedCluster` for a minute, since nodes that start together do not respond to each other at
+ * first. It also warns that `--cluster` adds no members to a node that has run alone. Rejects when
+ * the node stops.
  */
 export async function watchListedCluster(
   own: () => ListedNode,

@@ -9,7 +9,7 @@ import { indexAfter, indexBefore, type LogIndex, type LogPosition, type Term } f
 /**
  * The entries after {@linkcode RaftLog.base}, contiguous and with terms that never decrease. Of a
  * corrupt entry only the index and term are known. That is enough to compare logs and to vote, but
- * no entry from the first corrupt one on may be committed or sent.
+ * no entry from the first corrupt one on may be committed or replicated.
  */
 export class RaftLog {
   #base: LogPosition;

@@ -26,7 +26,10 @@ export interface LogRepair {
   supply(positions: readonly LogPosition[]): readonly Entry[];
   /** Replaces corrupt entries by the given copies; returns whether any was corrupt. */
   restore(entries: readonly Entry[]): boolean;
-  /** Returns the newest snapshot if a peer needs entries that are compacted here, else null. */
+  /**
+   * Returns the newest snapshot if a peer needs entries that are compacted here, or names none
+   * because it has lost its state. Otherwise returns null.
+   */
   snapshotFor(positions: readonly LogPosition[]): SnapshotMeta | null;
   /**
    * Whether this node should install a peer's snapshot: it has no leader, and the snapshot replaces

@@ -36,7 +36,7 @@ export function successorId(name: string, random: Random): NodeId {
   return `${name}.${Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0")}` as NodeId;
 }
 
-/** Whether {@linkcode successorId} has made this id. */
+/** Whether this id has the suffix that {@linkcode successorId} adds. */
 export function isSuccessorId(id: NodeId): boolean {
   return SUFFIX.test(id);
 }

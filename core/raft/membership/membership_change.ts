@@ -90,8 +90,8 @@ export function proposeChange<Token>(
 
 /**
  * Takes the next step of a membership change once the latest configuration is committed: leaves a
- * joint configuration, steps down if this node was removed, records new incarnations, or promotes a
- * learner.
+ * joint configuration, steps down if this node was removed, records new incarnations or the
+ * configuration's index, or promotes a learner.
  */
 export function advanceChange<Token>(state: NodeState<Token>): void {
   const { role } = state;

@@ -9,7 +9,7 @@ import { isRecentlyActive, type NodeState } from "../state.ts";
 
 /**
  * The election timeouts that a leader waits before it tries another snapshot for a follower, after
- * one has failed on a full disk. Each attempt may use up space that the log needs.
+ * one has failed. On a full disk, each attempt may use up space that the log needs.
  */
 const RETRY_ELECTION_TIMEOUTS = 16;
 
@@ -46,7 +46,7 @@ export function snapshotDemandAt(
   return demand;
 }
 
-/** Sends a snapshot that has become durable to the followers that wait for it. */
+/** Records a new durable snapshot, and starts to send it to the waiting followers that it helps. */
 export function onSnapshotSaved(state: NodeState<unknown>, meta: SnapshotMeta): void {
   if (meta.last.index <= snapshotIndexOf(state)) return;
   state.snapshot = meta;
@@ -56,7 +56,7 @@ export function onSnapshotSaved(state: NodeState<unknown>, meta: SnapshotMeta): 
   }
 }
 
-/** Delays the next snapshot for followers because the disk was full. */
+/** Delays the next snapshot for followers after one has failed. */
 export function onSnapshotFailed({ role, nowMs, timing }: NodeState<unknown>): void {
   if (role.kind !== "leader") return;
   role.snapshotNotBeforeMs = nowMs + RETRY_ELECTION_TIMEOUTS * timing.electionTimeoutMsMin;
