@@ -51,7 +51,7 @@ function newestVersionIn(json: string): number {
   }
   const version = [3, 2, 1].find((each) => Array.isArray(supported) && supported.includes(each));
   if (version !== undefined) return version;
-  throw new ApiError("invalid_body", "The field supportedVersions must include 1, 2 or 3.");
+  throw new ApiError("invalid_body", "The field supportedVersions includes none of 1, 2 and 3.");
 }
 
 /** Bounds the work of `JSON.parse`. Clients send about 30 bytes. */

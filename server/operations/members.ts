@@ -255,7 +255,7 @@ async function checkUrlReachesProcess(
     "It may be a clone: to add it, start it with --join and its own URL as --advertise.";
   if ("reason" in found) {
     const message =
-      `The node that asks to heal cannot be reached at ${url} (${found.reason}). ${advice}`;
+      `The node that asks to heal was not reached at ${url} (${found.reason}). ${advice}`;
     throw new ApiError("voters_unreachable", message);
   }
   if (found.run === run) return;
