@@ -91,7 +91,7 @@ export class RemovalCheck {
    * Checks the node's own log for its removal. Call it when the leader or the members have changed.
    */
   update(): void {
-    const { replica, signal, onIdentityDecision: onIdentityDecision } = this.#options;
+    const { replica, signal, onIdentityDecision } = this.#options;
     if (replica.leaderId !== null) this.#roundsWithoutLeader = 0;
     if (replica.isRemoved && !signal.aborted) {
       onIdentityDecision(checkNodeIdentity({ kind: "removed" }));
@@ -178,7 +178,7 @@ export class RemovalCheck {
   }
 
   #onList(memberUrl: string, list: MemberList): void {
-    const { onMembers, onIdentityDecision: onIdentityDecision } = this.#options;
+    const { onMembers, onIdentityDecision } = this.#options;
     const verdict = checkNodeIdentity({ kind: "member_list", own: this.#own, list });
     onIdentityDecision(verdict);
     if (verdict.reason === "other_store") return this.#reportOtherStore(memberUrl);

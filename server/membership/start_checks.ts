@@ -70,7 +70,7 @@ function needsConfirmation(own: ListedNode): boolean {
  * those to the guard.
  */
 export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckOptions): void {
-  const { host: { clock }, timing, signal, onIdentityDecision: onIdentityDecision } = node;
+  const { host: { clock }, timing, signal, onIdentityDecision } = node;
   const ask = async ({ id: member, url }: Member) => {
     const softTimeout = {
       limitMs: timing.electionTimeoutMsMin,

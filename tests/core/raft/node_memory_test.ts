@@ -2,13 +2,15 @@
 // make them take two states for one, and the search of all states would pass over what follows.
 
 import { assertEquals } from "@std/assert";
+import { readdirSync } from "node:fs";
 import { RaftHarness } from "../../support/harness/raft_harness.ts";
 
 const FOLDER = new URL("../../../core/raft/", import.meta.url);
 
 Deno.test("toJSON of each Raft core class includes all of its private fields", async () => {
   let classes = 0;
-  for await (const { name } of Deno.readDir(FOLDER)) {
+  for (const name of readdirSync(FOLDER, { recursive: true, encoding: "utf8" })) {
+    if (!name.endsWith(".ts")) continue;
     const source = await Deno.readTextFile(new URL(name, FOLDER));
     const fields = [...source.matchAll(/^ {2}(?:readonly )?(#\w+)(?:: [^(]*|\s*=.*);$/gm)];
     if (fields.length === 0) continue;
