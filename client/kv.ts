@@ -153,8 +153,9 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * Replaces a value with the result of `change`. If another client changes the key meanwhile, it
    * reads and calls `change` again, until it succeeds or times out. `change` gets null if the key
    * does not exist. Unchanged parts of the value keep their exact bytes and digits, as described at
-   * {@linkcode WriteCondition.ifUnchanged}. The key keeps its expiry, unless the options have a
-   * `ttl` or a `lease`. This client's updates of one key run one at a time.
+   * {@linkcode WriteCondition.ifUnchanged}. The key keeps its expiry, unless the options have a `ttl`
+   * or a `lease`. This client's updates of one key run one at a time, but one that takes over a
+   * second lets the next start.
    *
    * @example
    * ```ts

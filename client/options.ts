@@ -57,9 +57,9 @@ export interface ConnectOptions<Token extends TokenSource = string> {
    */
   readonly fetchOnce?: Fetch;
   /**
-   * Opens the WebSockets that carry all requests, one for each node; false to use HTTP only. If not
-   * given, the client uses its own WebSocket implementation in Deno and Node, and the runtime's
-   * elsewhere. It falls back to HTTP if no socket can be opened.
+   * Opens the WebSockets that carry most requests, usually one for each node; false to use HTTP only.
+   * If not given, the client uses its own WebSocket implementation in Deno and Node, and the
+   * runtime's elsewhere. It falls back to HTTP if no socket can be opened.
    */
   readonly webSocket?: OpenSocket | false;
   /**

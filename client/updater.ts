@@ -52,7 +52,7 @@ const PAUSE_SHARE_MAX = 0.6;
 
 /**
  * Runs the read-modify-write loops of {@linkcode Kv.update} for one client. Updates of the same key
- * run one at a time, since only one of several concurrent ones could succeed.
+ * take turns of up to `HOLD_MS_MAX`, since only one of several concurrent ones could succeed.
  */
 export class Updater {
   readonly #context: UpdaterContext;

@@ -17,7 +17,10 @@ export interface PrefixDeleted {
   readonly deleted: number;
   /** The number of transactions. The deletion was atomic only if it is 1. */
   readonly batches: number;
-  /** The revision of the first transaction. The revision before it still has all the deleted keys. */
+  /**
+   * The revision of the first transaction. The revision before it shows the state before the
+   * deletion.
+   */
   readonly firstRevision: number;
   /** The revision of the last transaction. */
   readonly revision: number;

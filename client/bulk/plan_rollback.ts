@@ -148,7 +148,8 @@ type ListedEntry = PastEntry & { readonly modRevision?: number };
 
 /**
  * Returns why a rollback must skip a key that somebody else is using: it belongs to a lock, changed
- * after `until`, or has a lease. Returns null otherwise. `undone` is the key's entry at `until`.
+ * after `until`, or has a lease while `includeLeased` is not set. Returns null otherwise. `undone` is
+ * the key's entry at `until`.
  */
 function conflictReasonOf(
   key: string,

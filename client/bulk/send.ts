@@ -16,7 +16,7 @@ export type Send = <Name extends BulkOperation>(
 export interface BulkOptions {
   /** Ends the work between two requests. It then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Called after each request with the number of keys processed so far. */
+  /** Called from time to time with the number of keys processed so far. */
   readonly onProgress?: (keys: number) => void;
 }
 

@@ -45,9 +45,10 @@ export interface EntryStore {
 /** How a collection ({@linkcode Kv.collection}) handles stored values that do not match its schema. */
 export interface CollectionOptions {
   /**
-   * Called with each stored value that does not match the schema. `get`, `list`, `watch` and `mirror` then
-   * treat its key as missing: a watch yields a `delete` event for a write of such a value. If it is
-   * not given, they throw the error. Writes and `update` always throw it.
+   * Called with the error if `get`, `list`, `watch` or `mirror` finds a value that does not match the
+   * schema, except in an event's `prevKv`. They then treat its key as missing: a watch yields a
+   * `delete` event for a write of such a value. If it is not given, they throw the error, but a
+   * mirror that has loaded keeps its last valid state. Writes and `update` always throw it.
    */
   readonly onInvalid?: ((error: SchemaError) => unknown) | undefined;
 }

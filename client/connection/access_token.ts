@@ -13,7 +13,10 @@ import type { AttemptFailure } from "./attempt.ts";
  */
 export type TokenSource = string | (() => string | Promise<string>);
 
-/** The shortest time between two calls of the token function, however many requests are refused. */
+/**
+ * The shortest time between two token function calls that refusals cause, however many requests are
+ * refused.
+ */
 const PAUSE_MS = 250;
 /** The timeout of a call of the token function. After it, the next refusal can start a new call. */
 const CALL_MS_MAX = 15_000;
@@ -69,8 +72,9 @@ export class AccessToken {
   }
 
   /**
-   * Handles a refused token: asks the token function for a new one, unless that has already
-   * happened. Returns the failure, marked as retryable if there is now a different token to try.
+   * Handles a refused token: asks the token function for a new one, unless that has already happened
+   * or the request is past `REFUSALS_MAX`. Returns the failure, marked as retryable if there is now a
+   * different token to try.
    */
   async afterRefusal(
     refusal: AttemptFailure,

@@ -7,10 +7,10 @@ import { isTimed, type OperationRequest } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 
 /**
- * The kind of a request. A `write` has an idempotency key. An `idempotent_write` has none, because
- * it may be applied twice. An `admin` request changes the cluster, and must not be repeated if it
- * may have had an effect. Opening a session counts as a `read`, because an unused session does no
- * harm.
+ * The kind of a request. A `write` has an idempotency key. An `idempotent_write` has none, because it
+ * may be applied twice. An `admin` request, such as a change of members or tokens, must not be
+ * repeated if it may have had an effect. Opening a session counts as a `read`, because an unused
+ * session does no harm.
  */
 export type RequestKind = "read" | "write" | "idempotent_write" | "admin";
 

@@ -142,8 +142,8 @@ export class Subchannel {
   }
 
   /**
-   * Pings the node if a response has been pending for `SLOW_MS`. The ping tells a slow request from
-   * a dead connection.
+   * Pings the node if it has sent nothing for `SLOW_MS` while a response is pending. The ping tells a
+   * slow request from a dead connection.
    */
   maybePing(): void {
     if (this.#ageOf(this.#awaitingSinceMs) >= SLOW_MS) this.#ping();

@@ -96,8 +96,8 @@ export class Connection {
   }
 
   /**
-   * Watches keys, and yields their entries after each change, with undefined for a key that does
-   * not exist.
+   * Watches keys, and yields their entries at the start and after changes, with undefined for a key
+   * that does not exist.
    */
   async *watch(
     keys: readonly string[],

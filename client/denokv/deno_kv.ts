@@ -58,7 +58,10 @@ export interface KvListOptions extends KvReadOptions {
 
 /** An async iterator over the items of a list, with a cursor from which another list can continue. */
 export interface KvCursorIterator<Item> extends AsyncIterableIterator<Item> {
-  /** The position after the last item; empty at the end. Throws before the first item. */
+  /**
+   * The position after the last item; empty at the end. Throws before the first item, unless the list
+   * was given a cursor.
+   */
   readonly cursor: string;
   /** Returns the next item. */
   next(): Promise<IteratorResult<Item, undefined>>;

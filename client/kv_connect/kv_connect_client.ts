@@ -98,7 +98,10 @@ export class KvConnectClient implements AsyncDisposable {
     this.#release = release;
   }
 
-  /** The reason why reads and writes are being retried; undefined if none are. */
+  /**
+   * Describes the latest failed attempts of a read or write; undefined if the store has served or
+   * finally refused one since.
+   */
   get obstacle(): Error | undefined {
     return this.#requester.waitReason;
   }
@@ -180,8 +183,9 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   /**
-   * Sends a `Watch`, and yields each `WatchOutput`; an empty one is a ping. Once it has begun, the
-   * watch continues through outages of any length. It ends with the signal or the client.
+   * Sends a `Watch`, and yields its `WatchOutput` messages; an empty one is a ping. It may skip to
+   * the latest one if the caller is slow. Once it has begun, the watch continues through outages of
+   * any length. It ends with the signal or the client.
    */
   async *watch(
     database: string,

@@ -1,5 +1,6 @@
 // Spreads watches over a bounded number of connections. Over HTTP/1.1 each watch takes a connection,
 // so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
+// With a custom `fetch`, or in a runtime that cannot be told to use HTTP/2, all use the usual one.
 
 import type { Fetch } from "../connection/http.ts";
 import { transportOf, type TransportOptions } from "../runtime/transport.ts";

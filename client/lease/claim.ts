@@ -78,8 +78,9 @@ export class Claim implements AsyncDisposable {
   }
 
   /**
-   * Releases the lock or leadership to the next client in the queue. Does nothing if it is already
-   * lost. With `confirm`, it resolves only if the store confirms that it was held until then.
+   * Releases the lock or leadership to the next client in the queue. By default, it is no error if it
+   * is already lost. With `confirm`, it resolves only if the store confirms that it was held until
+   * then.
    *
    * @throws {ClaimLostError} with `confirm`, if it was lost
    *

@@ -1,7 +1,7 @@
 // Watches the keys of the locks and leaderships that a client holds, with a bounded number of watches.
 //
-// The first keys get a watch each, which receives no events of other clients. Further keys share
-// one watch of all locks, or of all elections, if the client's token may read them.
+// The first keys get a watch each, which receives no events of other keys. Further keys share one
+// watch of all locks, or of all elections, if the client's token may read them.
 
 import { KvError } from "../kv_error.ts";
 import type { Entry } from "../txn/txn_operation.ts";

@@ -11,8 +11,8 @@ export interface LeaseContext extends KeepAliveContext {
 }
 
 /**
- * A lease that is renewed in the background, even through outages. Keys that are attached to it are
- * deleted when it ends.
+ * A lease that is renewed in the background. It counts as lost if no renewal succeeds within its time
+ * to live, as in a long outage. Keys that are attached to it are deleted when it ends.
  *
  * ```ts
  * import { connect } from "@raftkv/client";

@@ -30,7 +30,10 @@ export class Leases {
     this.#context = context;
   }
 
-  /** The reason why requests are being retried; undefined if none are. */
+  /**
+   * Describes the latest failed attempts; undefined if the store has served or finally refused a
+   * request since.
+   */
   get waitReason(): Error | undefined {
     return this.#context.requester.waitReason;
   }

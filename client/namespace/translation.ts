@@ -64,8 +64,8 @@ export class Translation {
   }
 
   /**
-   * Like `fullRange`, but for requests that must select keys explicitly, such as deletions.
-   * Otherwise it throws a `KvError` with `code`, which is the code that a node would respond with.
+   * Like `fullRange`, but for requests that must select keys explicitly, such as deletions. If one
+   * names none, it throws a `KvError` with `code`, which is the code that a node would respond with.
    */
   fullNamedRange<Request extends Keys>(request: Request, code: KvErrorCode): Request {
     if (namesKeys(request)) return this.fullRange(request);

@@ -26,8 +26,8 @@ const REFRESH_MS = 60_000;
  */
 const REFRESH_SOON_MS = 2_000;
 /**
- * The interval of health checks at a node that serves a watch over HTTP. It is just under the
- * interval of the watch's own pings.
+ * The shortest interval of health checks at a node that serves a watch over HTTP. It is just under
+ * the interval of the watch's own pings.
  */
 const STREAM_CHECK_MS = 4_500;
 /**
@@ -96,7 +96,10 @@ export class Discovery {
     return this.#storeMonitor.storeLost;
   }
 
-  /** Called for each attempt. At the client's very first one, pings all other configured endpoints. */
+  /**
+   * Called for each attempt. At the client's very first one, pings all other configured endpoints,
+   * unless an endpoint has already responded or failed.
+   */
   onSending(endpoint: string): void {
     const { timers, endpoints } = this.#context;
     if (this.#startedMs !== null) return;

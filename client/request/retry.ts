@@ -42,8 +42,8 @@ export type RetryDecision =
   | { readonly kind: "timeout"; readonly outcome: Outcome };
 
 /**
- * The time that must be left to retry a write, since a retry without a response would make its
- * outcome unknown. A tenth of the write's timeout suffices if that is less.
+ * The time that must be left to retry a write whose outcome is still certain, since a retry without a
+ * response would make it unknown. A tenth of the write's timeout suffices if that is less.
  */
 const RETRY_MS_MIN = 100;
 const RETRY_SHARE_MAX = 1 / 10;
@@ -51,7 +51,7 @@ const RETRY_SHARE_MAX = 1 / 10;
 const HEDGE_DELAY_SHARE = 1 / 3;
 /** The shortest hedging delay, enough for an election or a slow disk. */
 const HEDGE_DELAY_MS_MIN = 1_000;
-/** The hedging delay of a request without a timeout: twice the length of an election. */
+/** The hedging delay of a request without a timeout: more than twice the default election timeout. */
 const HEDGE_DELAY_MS_ENDLESS = 5_000;
 
 /** The time within which any live node responds: the server's longest timeout, plus a margin. */

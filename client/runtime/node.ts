@@ -68,9 +68,10 @@ function dialOf(tls: TlsOptions): Dial {
 }
 
 /**
- * Whether Node's `fetch` was given a proxy, certificates, interceptors or a mock, by the program or by a
- * variable. This reads private symbols of undici. If they are gone, a socket tries the direct way, and the
- * client uses `fetch` only if that fails. If `Agent` is renamed, it never opens its own socket.
+ * Whether Node's `fetch` was given a proxy, certificates, interceptors or a mock, by the program or
+ * by a variable. This reads private symbols of undici. If they are gone, a socket tries the direct
+ * way, and the client uses `fetch` only if that fails. If `Agent` is renamed, a client without `tls`
+ * never opens its own socket.
  */
 function hasOwnDispatcher(): boolean {
   const dispatcher = scope[Symbol.for("undici.globalDispatcher.2")] ??

@@ -27,8 +27,9 @@ export interface LifecycleOptions extends Pick<RequestOptions, "signal" | "timeo
 }
 
 /**
- * Manages the start and end of a mirror or a registration. It times out a slow start, or warns about it
- * if there is no timeout. It ends when the caller's signal is aborted or the client is closed.
+ * Manages the start and end of a mirror or a registration. It times out a slow start, or warns about
+ * it if there is neither a timeout nor `onError`. It ends when the caller's signal is aborted or the
+ * client is closed.
  */
 export class Lifecycle {
   /** The scope whose signal is aborted when the mirror or registration ends. */

@@ -29,8 +29,8 @@ export interface DeleteEvent<T = Json> {
 }
 
 /**
- * The current entries, which replace all earlier ones: the first event of a watch with `initial`,
- * and the next event if the revisions in between were compacted.
+ * The current entries, which replace all earlier ones: the first event of a watch with `initial`, and
+ * the next event if the revisions in between were compacted or the store was replaced.
  */
 export interface ResetEvent<T = Json> {
   /** Identifies the event as a replacement of all entries. */

@@ -37,6 +37,7 @@ export interface Message {
   readonly attempts?: number;
   /**
    * The number of times that the message's claim expired without a result, as when its listener died.
+   * An expiry after a clean close does not count.
    */
   readonly losses?: number;
   /**

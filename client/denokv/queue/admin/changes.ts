@@ -39,7 +39,7 @@ export interface FailedMessageCounts {
 export interface ChangeOptions {
   /** Ends the work between two requests. It then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Called after each request with the number of changed messages so far. */
+  /** Called after each write with the number of changed messages so far. */
   readonly onProgress?: (messages: number) => void;
 }
 
