@@ -32,8 +32,8 @@ export function clusterMethods(
         })).sort((a, b) => a.id - b.id),
       });
       const isAnonymous = call.caller.credential === "";
-      // An anonymous caller gets this node's own list, since it must not be able to make the node
-      // ask others.
+      // Where the list is open, an anonymous caller gets this node's own list, since it must not be
+      // able to make the node ask others.
       if (isAnonymous && isListOpen && service.guard.isEnforced) return respond();
       try {
         return await (linearizable

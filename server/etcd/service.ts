@@ -8,8 +8,8 @@
 // - The ids of the cluster and its members are hashes of their names. A peer URL is the client URL.
 // - `MoveLeader` works on any node.
 // - Asking for the time of a lease needs read access to its keys.
-// - A call of `Lock` or `Campaign` that finds its key in the queue writes it again
-//   (`concurrency.ts`).
+// - A call of `Lock` or `Campaign` that finds its key in the queue writes it again, unless a call on
+//   this node has recently won with that key, and the value is the same (`concurrency.ts`).
 //
 // Unlike the native API, a read of the past reports the current revision, and a range that ends
 // with a single zero byte has no upper bound. core/kv/etcd/txn.ts has the differences of

@@ -70,8 +70,9 @@ export class EtcdStore {
   }
 
   /**
-   * Proposes a command. It resolves once this node has the revision too, so that the client's next watch
-   * or serializable read here sees the write, as with etcd.
+   * Proposes a command. It resolves once this node has the revision too, so that the client's next
+   * watch or serializable read here sees the write, as with etcd. If that wait times out, it resolves
+   * all the same.
    */
   propose(call: Call, command: Command): Promise<Accepted> {
     return this.proposeAtLeader(call, command).then(

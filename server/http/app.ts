@@ -104,8 +104,8 @@ export function errorHandler(
 }
 
 /**
- * Creates the app of a node that is still starting. It serves `/livez`, and fails every other path
- * with `no_leader`.
+ * Creates the app of a node that is still starting. It serves `/livez` and its one check, and fails
+ * every other path with `no_leader`.
  *
  * @param options `headers` are added to the `no_leader` response.
  */

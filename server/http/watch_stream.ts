@@ -55,9 +55,9 @@ function revisionAfterLast(last: string | undefined): number | null {
 }
 
 /**
- * Returns the response stream of a watch. It lasts until the client disconnects or the node stops.
- * It also ends if the node has no leader: such a node misses revisions without knowing it, and
- * another node may be able to serve the client.
+ * Returns the response stream of a watch. It lasts until the client disconnects, the node stops, or
+ * the watch is compacted or denied. It also ends if it is idle while the node has no leader: such a
+ * node misses revisions without knowing it, and another node may be able to serve the client.
  */
 function watchStream(
   service: StoreService,
@@ -80,7 +80,8 @@ function watchStream(
     encode(bookmarkJson(revision, leaderId), { type: "bookmark", revision });
   return new ReadableStream<Uint8Array>({
     start(controller) {
-      // The client learns at once that the watch has begun, and from which revision on.
+      // The client learns at once that the watch has begun, and from which revision on, unless that
+      // bookmark would name a revision that the node has not reached.
       if (next - 1 <= service.events.revision) controller.enqueue(bookmark(next - 1));
     },
     async pull(controller) {

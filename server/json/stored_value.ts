@@ -26,9 +26,10 @@ export interface ValueRejection {
 }
 
 /**
- * Converts a client's value into its stored form, or returns why it is refused. A string is stored
- * as its text, and bytes as they are. Other JSON is stored as the client wrote it, without the
- * white space between tokens, so a number that a double cannot hold keeps all its digits.
+ * Converts a client's value into its stored form, or returns why it is refused. A string is stored as
+ * its text, or decoded if `isBase64` is set, and bytes are stored as they are. Other JSON is stored
+ * as the client wrote it, without the white space between tokens, so a number that a double cannot
+ * hold keeps all its digits.
  *
  * @param given The value as `JsonBuilder` has parsed it, or raw bytes; undefined if it is missing.
  */

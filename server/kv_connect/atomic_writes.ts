@@ -112,8 +112,8 @@ export class AtomicWrites {
   ): Promise<void> {
     const { service, machine, outdatedFailure, isUpgrading } = this.#node;
     const { host: { clock }, guard, events } = service;
-    // Waits for half of the timeout at most, so that the error reaches the client before its own
-    // timer fires.
+    // The wait for the members, below, ends after half of the timeout at most, so that the error
+    // reaches the client before its own timer fires.
     const endMs = clock.nowMs() + Math.min(call.timeoutMs / 2, ATTEMPT_MS);
     if (checksMutations) await events.reached(this.#revision, { waitMsMax: ATTEMPT_MS });
     const faultOf = () => checksMutations ? machine.faultOf(command) : null;

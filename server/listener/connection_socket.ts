@@ -18,8 +18,8 @@ export class ConnectionSocket extends Duplex implements Connection {
   #options: Omit<ConnectionOptions, "handle"> | null = null;
   #reservation: Reservation | undefined;
   /**
-   * Each read is copied into a buffer of its own. Consumers keep slices of what they get, and each
-   * slice of shared memory would keep a whole slab alive.
+   * Each read is copied, but not into a `ByteSlab`. Consumers keep slices of what they get, and each
+   * would keep a whole slab alive.
    */
   readonly #buffer = new ReadBuffer((bytes) => Buffer.from(bytes));
 

@@ -34,8 +34,8 @@ export interface Client {
 /** A request with its whole body. */
 export interface HttpRequest extends Client {
   /**
-   * The HTTP method, in capitals. A HEAD request appears as a GET whose response is sent without
-   * its body.
+   * The HTTP method, as the client wrote it. A HEAD request appears as a GET whose response is sent
+   * without its body.
    */
   readonly method: string;
   /** The path as the client sent it, percent-encoded. */

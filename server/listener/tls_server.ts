@@ -21,8 +21,8 @@ export interface NegotiatedConnection {
   /** The common name in the client's certificate, if the node's CA has signed that. */
   readonly commonName?: string | null;
   /**
-   * The error that all its requests except health probes get, because TLS or a certificate is
-   * missing; null if they are served.
+   * The error that all its requests except `/livez` and `/readyz` get, because TLS or a certificate
+   * is missing; null if they are served.
    */
   readonly clientFailure: ApiError | null;
   /**

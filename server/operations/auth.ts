@@ -86,7 +86,8 @@ export const configureAuth = operation("configureAuth", {
           "A node with --root-token-file always requires tokens.",
         );
       }
-      // A cluster that has never used tokens or auditing writes nothing, and so keeps its data format.
+      // If the request turns nothing on, a cluster that has never used tokens or auditing writes
+      // nothing, and so keeps its data format.
       const isNeedless = !guard.auth.isUsed && !enabled && !audit;
       return isNeedless ? jsonResponse({ revision: service.events.revision }) : null;
     },

@@ -1,6 +1,5 @@
-// The schemas of single fields. Each accepts values from a query as well as from JSON: an integer
-// may be a string. The error message of a schema is the end of a sentence that begins with the
-// field.
+// The schemas of single fields. Values come from a query as well as from JSON, so an integer may be a
+// string. The error message of a schema is the end of a sentence that begins with the field.
 
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
 import { LIMITS } from "@raftkv/core";

@@ -39,7 +39,7 @@ import { runSteps } from "../steps.ts";
 /** The consistency and timeout of a read. */
 export type ReadFields = Partial<Parsed<typeof READ_FIELDS>>;
 
-/** The fields of every read. */
+/** The fields that the reads of keys and leases share. */
 export const READ_FIELDS = { consistency, maxStaleness, minRevision, ...CALL_FIELDS };
 
 /**

@@ -31,8 +31,8 @@ export interface Route<Call = ServiceCall>
   /** Whether this is the alias of a key route without the prefix `/v1`, such as `/kv/{key}`. */
   readonly isShort: boolean;
   /**
-   * The implementation of the operation, or only its request schema if it has an HTTP handler of
-   * its own.
+   * The implementation of the operation, or only its request schema if it has no call with a single
+   * JSON response. It then needs an HTTP handler of its own.
    */
   readonly schema: RequestSchema | Implementation<unknown, Call>;
 }
@@ -41,7 +41,7 @@ type NativeOperationName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIO
 
 /**
  * The implementations by operation name. Each module exports them under the names in the table of
- * operations.
+ * operations, except for `delete`, which is a reserved word.
  */
 const IMPLEMENTATIONS: Readonly<Record<NativeOperationName, Route["schema"]>> = {
   ...auth,
@@ -68,7 +68,7 @@ const TABLE_ROUTES = OPERATION_NAMES.filter((name): name is NativeOperationName 
     return { name, method, path, subject, permission, isShort: false, schema };
   });
 
-/** All routes but those of WebSocket and Deno KV. */
+/** The routes in the table of operations and their aliases, except those of WebSocket and Deno KV. */
 export const ROUTES: readonly Route[] = [
   ...TABLE_ROUTES,
   ...TABLE_ROUTES.filter(({ path }) => path === "/v1/kv/{key}").map((route) => (

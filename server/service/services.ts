@@ -58,7 +58,10 @@ export interface ReadConsistency {
   readonly isOfMembers?: boolean;
 }
 
-/** The default timeout of a request in all interfaces, in milliseconds. */
+/**
+ * The default timeout of a request, in milliseconds. Deno KV, etcd's store methods and the status
+ * request have their own.
+ */
 export const TIMEOUT_MS_DEFAULT = 5_000;
 
 /** The time limit of a call. */
@@ -199,8 +202,9 @@ export interface StoreService extends ServingNode {
   readonly clusterVersion: number;
 
   /**
-   * Proposes a command to the leader and calls back when this node has applied it, or when the time limit
-   * is over. The `outcome` of the error says whether the command may have been applied.
+   * Proposes a command to the leader and calls back with its result or failure, at the latest when
+   * the time limit is over. A follower may get the result before it has applied the command itself.
+   * The `outcome` of the error says whether the command may have been applied.
    */
   proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void;
 

@@ -1,6 +1,6 @@
-// The connection of one client. It starts each request when its message arrives and sends each response
-// when it is ready, so a response may overtake an earlier one. All messages of one turn of the event
-// loop leave in one frame.
+// The connection of one client. It starts each request when its message arrives and sends each
+// response when it is ready, so a response may overtake an earlier one. Messages that are ready
+// together share a frame, up to a size limit.
 
 import { Buffer } from "node:buffer";
 import { ApiError, LIMITS } from "@raftkv/core";
@@ -128,8 +128,8 @@ export class Connection {
   }
 
   /**
-   * Sends a message that is not a response to a request, before all other messages of this
-   * event-loop turn.
+   * Sends a message that is not a response to a request, ahead of the other messages that wait for
+   * the next frame.
    */
   announce(message: string): void {
     this.#outgoing.send(message, "first");
@@ -299,7 +299,7 @@ export class Connection {
   /**
    * Checks the limits for one more request.
    *
-   * @throws {ApiError} `overloaded`
+   * @throws {ApiError} `overloaded`, or `invalid_argument` if the id is in use
    */
   #admit(id: number, sizeBytes: number): void {
     const { requestsMax, requestBytesMax } = this.#options.limits;

@@ -205,7 +205,11 @@ export class ConnectionWatches {
     this.#bookmarks = { timer, atMs };
   }
 
-  /** Sends a bookmark to every watch that has had no message for its `bookmarkMs`. */
+  /**
+   * Sends a bookmark to every watch that has had no message for its `bookmarkMs`. It skips a watch
+   * that starts in the future or whose group is sending events, and all while the client is
+   * congested.
+   */
   #sendBookmarks(): void {
     this.#bookmarks = null;
     if (this.#session.isEnded) return;

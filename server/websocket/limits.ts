@@ -15,8 +15,8 @@ export interface WebSocketLimits {
   /** The maximum number of watches on one socket. */
   readonly watchesMax: number;
   /**
-   * Most bytes that the client may leave unread: with more, the node ends the connection. From a quarter
-   * of this on, new requests and pending read requests fail as `overloaded`.
+   * Most bytes that the client may leave unread: with more, the node ends the connection. From a
+   * quarter of this on at the latest, new requests and pending read requests fail as `overloaded`.
    */
   readonly unreadBytesMax: number;
   /**

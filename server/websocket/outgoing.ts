@@ -1,5 +1,5 @@
-// The messages for one client. Those of one turn of the event loop leave in one frame. A client that
-// reads too little is disconnected, so they never take more memory than the limit.
+// The messages for one client. Those that are ready together share a frame, up to a size limit. A
+// client that reads too little is disconnected, so they never take more memory than the limit.
 
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type { WebSocketLimits } from "./limits.ts";
@@ -76,7 +76,7 @@ export class OutgoingMessages {
   }
 
   /**
-   * Queues a message before or after the others of this event-loop turn, and sends them in a microtask.
+   * Queues a message before or after the others that are queued, and sends them in a microtask.
    */
   send(message: string, position: "first" | "last" = "last"): void {
     this.#collect(message, position);

@@ -29,7 +29,7 @@ interface Route {
   readonly request: MessageType;
   readonly response: MessageType;
   readonly monitor: RouteMonitor;
-  /** Limits the total size of the large requests in progress, across all methods. */
+  /** Limits the total size of the large requests in progress, across all unary methods. */
   readonly largeRequests: Semaphore;
 }
 

@@ -14,9 +14,9 @@ import { ChunkFramer, LAST_CHUNK, ResponseWriter } from "./response.ts";
 import type { ByteStream } from "../../host/host.ts";
 
 /**
- * Serves the requests of one HTTP/1.1 connection, one after the other. The responses to requests
- * that arrived in one read are sent in one write. While the client does not read its responses,
- * none of its further requests is handled.
+ * Serves the requests of one HTTP/1.1 connection, one after the other. Small responses to requests
+ * that arrived in one read are sent in one write. While the client does not read its responses, none
+ * of its further requests is handled.
  */
 export class Http1Connection implements Connection {
   readonly #stream: ByteStream;

@@ -367,7 +367,10 @@ const CLOSE_WORK = 32;
  * etcd's clients open one for each watch.
  */
 const STREAMS_MAX = 16_384;
-/** A connection's flow-control window is the memory limit of all connections divided by this number. */
+/**
+ * A connection's flow-control window is the memory limit of all connections divided by this number,
+ * but at least `WINDOW_BYTES_MIN`.
+ */
 const CONNECTION_WINDOW_DIVISOR = 256;
 const WINDOW_BYTES_MIN = 131_072;
 const LARGE_RESPONSES_MAX = 4;

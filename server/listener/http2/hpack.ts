@@ -80,8 +80,8 @@ export class HpackDecoder {
 }
 
 /**
- * Encodes the HPACK header blocks of one connection, which must all be sent in order. The first
- * value of each header name enters the dynamic table and stays there, since most headers of a
+ * Encodes the HPACK header blocks of one connection, which must all be sent in order. The first value
+ * of each header name that fits enters the dynamic table and stays there, since most headers of a
  * response repeat those of the last one.
  */
 export class HpackEncoder {

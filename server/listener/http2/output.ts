@@ -1,4 +1,4 @@
-// Sends the frames of an HTTP/2 connection. The frames of one event-loop turn go out in one write.
+// Sends the frames of an HTTP/2 connection. Frames that are queued together share one write.
 
 import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";

@@ -1,4 +1,4 @@
-// Lists the keys and folders directly below a prefix, and skips folders that have only one child.
+// Lists the keys and folders directly below a prefix, and can skip folders that have only one child.
 
 import { LIMITS } from "@raftkv/core";
 import { endOfFolder } from "@raftkv/core/deno-kv";

@@ -32,7 +32,7 @@ export function foldersField(children: readonly ListedChild[]): string {
 
 /**
  * Returns the JSON members `items` and `revision` of a listing, and `earliestMs` if details are
- * requested.
+ * requested and a revision has a time.
  */
 export async function itemsFields(
   scan: Scan,

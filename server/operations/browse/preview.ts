@@ -17,7 +17,10 @@ const SAMPLE_BYTES = 512;
  * mostly chance.
  */
 const RUN_LENGTH_MIN = 3;
-/** Binary data is previewed in hexadecimal if less than this fraction of it is readable. */
+/**
+ * Binary data is previewed in hexadecimal if less than this fraction of it is readable, and it has no
+ * search match.
+ */
 const READABLE_PART_MIN = 1 / 3;
 const HEX_BYTES = 12;
 /** How many bytes before a search match a preview shows. */
@@ -32,7 +35,8 @@ const decoder = new TextDecoder();
  * and a Deno KV value as programs see it. Binary data is shown by its readable parts, or else by
  * its first bytes in hexadecimal. The preview ends with `…` if the value is longer.
  *
- * @param indexIn Finds the match of a search in a value. The preview includes it.
+ * @param indexIn Finds the match of a search in a value. The preview shows that place, unless it is
+ *   in Deno KV's notation.
  */
 export function previewOf(record: KvRecord, indexIn?: (value: Uint8Array) => number): string {
   const notation = denoValuePreview(record);
@@ -73,8 +77,8 @@ function sampleOf(value: Uint8Array, { hasMatch }: { readonly hasMatch: boolean 
 }
 
 /**
- * Returns the beginning of a Deno KV value in its display notation; empty for other values, and for
- * plain bytes.
+ * Returns the beginning of a Deno KV value in its display notation; empty for other values, for plain
+ * bytes, and above `PARSED_BYTES_MAX`.
  */
 function denoValuePreview(record: KvRecord): string {
   const { key, value } = record;

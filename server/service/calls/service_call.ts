@@ -43,7 +43,7 @@ export interface ServiceResponse {
   readonly valueBytes?: number;
   /** The store revision that the response reflects; by default the node's current revision. */
   readonly revision?: number;
-  /** If the response is about one key: its `modRevision`, which becomes the entity tag. */
+  /** For the read or the put of one key: its `modRevision`, which becomes the entity tag. */
   readonly modRevision?: number;
   /** Whether it is the response to an earlier attempt of the same request. */
   readonly replayed?: true;
@@ -113,7 +113,7 @@ export interface NodeCall<Result = ServiceResponse, Service = StoreService> {
    * check sees the latest tokens.
    */
   readonly confirmMs?: number;
-  /** The action to record in this node's audit log when the call begins. */
+  /** The action to record in this node's audit log when the call begins, if auditing is on. */
   readonly audited?: Action;
   /** Creates the response. */
   readonly respond: (service: Service, caller: Caller) => Result | Promise<Result>;
@@ -141,8 +141,8 @@ type TokenChecker = Pick<ServingNode, "guard" | "readThen">;
 export type Accepted = Exclude<CommandResult, Refused>;
 
 /**
- * Checks the caller's permissions, and executes a call. Every call of every protocol passes through
- * here once. It takes callbacks, which cost less than a promise for each of many messages.
+ * Checks the caller's permissions, and executes a call. The `ServiceCall`s of all protocols begin
+ * here. It takes callbacks, which cost less than a promise for each of many messages.
  */
 export function start<Result>(
   service: StoreService,
@@ -196,8 +196,9 @@ interface PermissionRecheck {
 }
 
 /**
- * Checks permissions again after a linearizable read, since the node may not have applied the
- * latest tokens and roles.
+ * Checks permissions again after a linearizable read, since the node may not have applied the latest
+ * tokens and roles. A denied caller without a credential is refused at once, unless the node has
+ * restarted and not yet applied the auth changes in its log.
  */
 function confirmPermissions(
   service: TokenChecker,

@@ -1,5 +1,6 @@
-// Reads with a given consistency. Stale reads see the node's state, once it has caught up after its start.
-// Others first ask the leader for a read index (thesis §6.4).
+// Reads with a given consistency. Stale reads see the node's state, once it has caught up after its
+// start. Others, and stale reads whose age limit the state may exceed, first ask the leader for a
+// read index (thesis §6.4).
 
 import { ApiError } from "@raftkv/core/api";
 import type { KvReader } from "@raftkv/core/kv";

@@ -3,7 +3,8 @@
 // node holds them back for at most one heartbeat interval.
 //
 // A renewal is not held if that could let its lease expire, or slow down a client that waits for it
-// before it sends the next. Any other write first flushes the held renewals, so they stay ahead of it.
+// before it sends the next. Any other write of a client first flushes the held renewals, so they stay
+// ahead of it.
 
 import type { QueuedWrite, WriteQueue } from "../../flow/mod.ts";
 import type { Clock, Timer } from "../../host/host.ts";

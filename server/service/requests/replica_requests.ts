@@ -1,4 +1,5 @@
-// The last step of every call: it becomes an input of the replica, and the reply ends it.
+// The last step of a call that needs the replica: it becomes an input of the replica, and the reply
+// ends it.
 
 import { ApiError, FAILURES, invariant, PendingMap, unreachable } from "@raftkv/core";
 import type {

@@ -384,7 +384,7 @@ const EVENT_WORK = 4;
 /** The work units after which no further revision is added to a notice. */
 const BATCH_WORK = 4 * STEP_WORK;
 /**
- * A watch that was up to date gets its events in batches once it is more than this many revisions
- * behind.
+ * If its format is batched, a watch that was up to date gets its events in batches once it is more
+ * than this many revisions behind.
  */
 const LAG_MAX = 1_024;

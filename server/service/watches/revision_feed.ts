@@ -38,7 +38,9 @@ export class RevisionFeed {
   readonly changes: ChangeIndex;
   /** The cache of built messages, which watches of the same events share. */
   readonly shared: SharedWork;
-  /** The open watch sessions. The feed interrupts them when the tokens change or the node stops. */
+  /**
+   * The open watch sessions. The feed calls their `recheck` when the tokens change or the node stops.
+   */
   readonly sessions = new Set<WatchOwner & { recheck(): void; checkToken(): void }>();
   /** The last revision for which all affected watches have been woken. */
   wokenRevision: number;
