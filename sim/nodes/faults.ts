@@ -17,7 +17,7 @@ import { Socket } from "./world/socket.ts";
 
 /** A kind of fault that a run can inject into the machines or the network. */
 export interface Fault extends Feature {
-  /** Injects one fault that involves the target machine. Resolves when its work is done. */
+  /** Injects one fault, usually at the target machine. Resolves when its work is done. */
   cause(site: VirtualCluster, target: Target): Promise<void>;
 }
 
@@ -54,7 +54,7 @@ const FAILING_OPERATION_GROUPS: readonly (readonly OperationKind[])[] = [
 
 const YEAR_MS = 365 * 86_400_000;
 
-/** All kinds of faults that the simulator of whole nodes can inject. */
+/** The kinds of faults that begin at random times during a fault phase. */
 export const FAULTS: readonly Fault[] = [
   {
     name: "crash",
@@ -105,8 +105,9 @@ export const FAULTS: readonly Fault[] = [
     what: "while all other nodes run, one stays down until a check of progress needs it",
     share: 0.7,
     cause(site, { machine }) {
-      // A check that a majority serves restarts the node. Such checks begin only after all initial
-      // members have seen a leader, so an earlier outage would last for the whole fault phase.
+      // A check that a majority serves restarts the node if it chooses it. Such checks begin only
+      // after all initial members have seen a leader, so an earlier outage would last for the whole
+      // fault phase.
       if (site.isSetUp && [...site.members].every(({ run }) => run !== null)) machine.cutPower();
       return Promise.resolve();
     },

@@ -84,8 +84,8 @@ export function drawPlan(
   return {
     founders,
     joiners: size - founders,
-    // With healing on, empty members never bootstrap a second store before a recovery. Runs with
-    // `recover` therefore turn healing off more often.
+    // With healing on, empty members that know of the surviving member bootstrap no second store
+    // before a recovery. Runs with `recover` therefore turn healing off more often.
     heals: prng.chance(drawn.includes("recover") ? 0.4 : 0.8),
     versionMax: prng.chance(0.2) ? prng.pick(versions)! : null,
     snapshotLogBytes: Math.round(prng.logUniform(2_000, 60_000)),

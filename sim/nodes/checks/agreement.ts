@@ -4,7 +4,7 @@
 // I60: A store that is restored from a backup, or recovered from one member, holds exactly what the
 // old store held at that revision.
 //
-// Each run checks I45 at its end, and I60 after a disaster.
+// A run checks I45 after each of its main fault phases, and I60 after a disaster.
 //
 // A violation:
 // 1. A follower misses a write during a partition.

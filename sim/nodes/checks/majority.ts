@@ -10,7 +10,8 @@
 // Exceptions:
 // - The check first ends all faults, and chooses no member that is corrupt, a stray (a node of
 //   another store), or stopped by the operator. It is skipped if the rest are no majority.
-// - It chooses no two members of which neither has the other's address. They need `--join` to meet.
+// - It chooses no two members of which neither has the other's address, unless the committed
+//   configuration has both addresses. They need `--join` to meet.
 // - A pending change of members may commit meanwhile. A node that loses its vote by it need not
 //   serve, and the check ends if the chosen nodes are no longer a majority.
 

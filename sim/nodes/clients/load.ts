@@ -39,7 +39,7 @@ import { NODE_READS, NodeReads } from "./node_reads.ts";
 import { QuietWatch } from "./quiet_watch.ts";
 import { failUnlessExpected, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
 
-/** The workloads that every run has. Most runs omit the others, so that each gets enough steps. */
+/** The workloads that every run has. A run has few of the others, so that each gets enough steps. */
 const MANDATORY_WORKLOADS: readonly string[] = ["numbers", "locks"];
 
 /** The workloads that a run's plan may enable. With `access`, all clients need tokens. */
@@ -61,7 +61,8 @@ const SLOT_PROTOCOLS = ["native", "native", "plain", "plain", "etcd", "denoKv"] 
 const STEPS_OF_A_PROGRAM = 12;
 
 /**
- * The probability with which each workload other than `numbers` is drawn. `numbers` gets the rest.
+ * The probability with which a workload other than `numbers` is drawn, if no earlier one was.
+ * `numbers` gets the rest.
  */
 const STEP_SHARE = 0.07;
 

@@ -109,7 +109,8 @@ export function withNodeChecks(client: StoreClient, caller: Caller): StoreClient
 
 interface Request extends Caller {
   /**
-   * The node of the request. It is null if the client retries, which hides the node's responses.
+   * The node of the request. It is null if the node is down or still starting, or if the client
+   * retries, which hides the node's responses.
    */
   readonly destination: Destination | null;
 }

@@ -101,7 +101,7 @@ export interface FencedWrite {
 }
 
 /**
- * The error of a request that a node has refused. Its code is `no_response` if no response came.
+ * The error of a request that has failed. Its code is `no_response` if no response came.
  */
 export class Failure extends Error {
   override readonly name = "Failure";

@@ -36,8 +36,9 @@ export interface VirtualUserOptions extends Pick<Program, "endpoints" | "token" 
   readonly protocol: keyof typeof PROTOCOLS | "etcd";
   readonly discover: boolean;
   /**
-   * The transport of the program's client libraries; random if not given. `direct` needs one
-   * endpoint.
+   * The transport of the program's client libraries. `direct` needs one endpoint. The default is
+   * HTTP or WebSocket at random, or `direct` in a run with `embedded` if the program has one
+   * endpoint and discovers no others.
    */
   readonly transport?: "HTTP" | "WebSocket" | "direct";
 }

@@ -28,7 +28,7 @@
 // - Nothing is promised while the leader's link is slower than the limits, so the run kills such a
 //   leader. The term may rise once more for each kill.
 //
-// The usual workloads check safety meanwhile, at all nodes.
+// The workloads `numbers` and `locks` check safety meanwhile, at all nodes.
 
 import { LIMITS } from "@raftkv/core";
 import type { ClusterStatusAnswer } from "@raftkv/core/api";

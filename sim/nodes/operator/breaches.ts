@@ -1,6 +1,6 @@
-// The mistakes that break Raft's assumptions, which the code calls breaches: "A deleted, outdated
-// or cloned directory" in docs/operations.md. Acknowledged writes may be lost, so each of them ends
-// its run. `../checks/last_copy.ts` and `../checks/strays.ts` check I72 and I70 afterwards.
+// The mistakes that break Raft's assumptions, which the code calls breaches: "Lost volumes" in
+// docs/operations.md warns of them. Acknowledged writes may be lost, so each of them ends its run.
+// `../checks/last_copy.ts` and `../checks/strays.ts` check I72 and I70 afterwards.
 //
 // I72: If all disks are rolled back, the newer backups stay, and `health` is critical about them.
 //

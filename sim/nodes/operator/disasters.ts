@@ -37,7 +37,7 @@ import { chooseScheduled, restoreAll } from "./restore.ts";
 export interface Disaster extends Feature {
   /**
    * Resolves once the new store's members run. The result is the last revision of the old store
-   * that the new one has kept.
+   * that the new one has kept, or Infinity if the old store itself serves again.
    */
   run(job: Job): Promise<number>;
 }

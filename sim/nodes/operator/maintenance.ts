@@ -119,7 +119,7 @@ export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
   return { bytes, revision: header.revision, isStale: header.isStale === true };
 }
 
-/** The time after which the operator interrupts a download that stands still. */
+/** The time after which the operator gives up an unfinished download. */
 const BACKUP_MS_MAX = 5_000;
 
 const FILLER_PREFIX = "ballast/";

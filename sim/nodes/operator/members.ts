@@ -243,7 +243,10 @@ function expectRemoval(job: Job, machine: Machine): void {
   machine.expectedErrors = ["NotAMemberError"];
 }
 
-/** Waits until a former member exits, also if it is started again, and removes its machine. */
+/**
+ * Removes the machine of a former member. First it starts the node and waits for its exit, unless the
+ * node cannot verify its removal. It skips that for half of the machines whose service is disabled.
+ */
 async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
   const { site } = job;
   await site.untilReleased();

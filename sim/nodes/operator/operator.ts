@@ -24,7 +24,7 @@ import { Process } from "../world/process.ts";
 export interface Procedure extends Feature {
   /** The sum of the procedure's fixed pauses, which do not count against its time limit. */
   readonly pausesMs?: number;
-  /** Runs the procedure. It does nothing if the state of the cluster does not allow it. */
+  /** Runs the procedure. It ends early if the state of the cluster does not allow it. */
   run(job: Job): Promise<void>;
 }
 

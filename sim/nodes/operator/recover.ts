@@ -47,7 +47,8 @@ export async function recover(job: Job): Promise<number> {
     machine.hasOldSettings = true;
   }
   if (prng.chance(0.5)) await saveStaleBackup(job, survivor);
-  // A second store can arise only with `--heal off`. Few runs have that, so most of those try this.
+  // Nodes that list the survivor can form a second store only with `--heal off`. Few runs have that,
+  // so most of those try this.
   if (prng.chance(site.plan.heals ? 0.5 : 0.9)) {
     await startWhileSurvivorIsDown(job, { survivor, lost });
   }

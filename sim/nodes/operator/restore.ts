@@ -28,8 +28,9 @@ import type { Backup, Job } from "./operator.ts";
 import { remove, shutDown, untilVoter } from "./repair.ts";
 
 /**
- * Returns the backup that `snapshot list --latest` names on a host, or null if it names none. Among
- * several stores, the operator chooses the id that `member list` has printed.
+ * Returns the backup that `snapshot list --latest` names on a host. Returns null if it names none,
+ * or if the host has no good backup of the current store. Among several stores, the operator chooses
+ * the id that `member list` has printed.
  */
 export async function chooseScheduled(job: Job, host: Machine): Promise<Backup | null> {
   const { world, storeName } = job.site;
@@ -58,7 +59,7 @@ function nullIfCorrupt(error: unknown): null {
   throw error;
 }
 
-/** Restores a backup with the settings of a host. Returns false if they lack `--id` and `--cluster`. */
+/** Restores a backup with the settings of a host. Returns false if they lack `--id` or `--cluster`. */
 export async function maybeRestore({ flags, drive }: Machine, { bytes }: Backup): Promise<boolean> {
   const { id, cluster } = flags;
   if (id === undefined || cluster === undefined) return false;

@@ -49,7 +49,7 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
   },
 ];
 
-/** Installs the next release on every machine, and restarts each. */
+/** Installs the next release on every member, and restarts each. */
 async function upgrade(job: Job, program: BankProgram): Promise<void> {
   const { site, prng } = job;
   const release = ++program.release;

@@ -1,8 +1,8 @@
 // Runs one seed of `deno task sim --machine`, which tests a program with its own state machine
 // (`bank.ts`) in place of the key-value store.
 //
-// 1. The cluster goes through a storm: the faults and operator's procedures of the key-value store,
-//    and upgrades of the program, begin at random times.
+// 1. The cluster goes through a storm: the faults and most operator procedures of the key-value
+//    store, and upgrades of the program, begin at random times.
 // 2. In some runs, a bug then makes the program lose its state. The operator installs a corrected
 //    program, which must get the state back.
 // 3. All members must have the same state, and it must match the results of the payments.
@@ -28,8 +28,8 @@ import { Payments } from "./payments.ts";
 import { RELEASE_PROCEDURES } from "./releases.ts";
 
 /**
- * The operator procedures of the key-value store, except `quota`: a custom state machine has no
- * quota.
+ * The key-value store's procedures for members, maintenance and a corrupt disk, except `quota`: a
+ * custom state machine has no quota.
  */
 const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, DAMAGED_DISK]
   .filter(({ name }) => name !== "quota");

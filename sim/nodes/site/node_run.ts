@@ -74,7 +74,7 @@ export class NodeRun {
   seenMs = 0;
   /** Whether the node was told to stop, or has failed and is about to exit. */
   isStopping = false;
-  /** Called when the node begins to save a snapshot. */
+  /** Called when the node begins to save a snapshot, unless it is already stopping. */
   onSaving: () => void = () => {};
   readonly #options: NodeRunOptions;
   readonly #start = new AbortController();

@@ -190,8 +190,8 @@ export class VirtualCluster {
   }
 
   /**
-   * Takes exclusive control of the cluster, ends all faults, and runs `work`. Calls of `untilReleased` wait
-   * meanwhile.
+   * Takes exclusive control of the cluster, ends all faults, and runs `work`. Calls of
+   * `untilReleased` wait meanwhile.
    */
   async hold(work: () => Promise<void>): Promise<void> {
     while (this.#isHeld) await this.world.sleep(HOLD_POLL_MS);

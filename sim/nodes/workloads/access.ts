@@ -79,7 +79,7 @@ export const ACCESS: Workload = {
 /**
  * Returns an error handler that ignores the refusal `code` if it may be the response to a second
  * copy of the request. A browser's `fetch` can send such a copy. The handler ignores the error only
- * if the client has no `fetchOnce`, and reports the outcome as `unknown`.
+ * if the client has no `fetchOnce` and the error's outcome is `unknown`.
  */
 function ignoreRefusalOfDuplicate(user: User, code: KvError["code"]): (error: unknown) => null {
   return (error) => {
