@@ -52,8 +52,9 @@ export async function listScheduled(directory: string): Promise<ScheduledBackup[
 }
 
 /**
- * Creates the directory for scheduled backups if it is missing, and deletes temporary files that a
- * crash has left. Returns a new temporary path, which no other node that shares the directory uses.
+ * Creates the directory for scheduled backups if it is missing, and deletes old temporary files
+ * that a crash has left. Returns a new temporary path, which no other node that shares the
+ * directory uses.
  */
 export async function newDraftIn(directory: string): Promise<string> {
   const host = { clock: systemClock, disk: systemDisk, randomBytes: systemRandomBytes };

@@ -24,7 +24,7 @@ export interface RunOptions {
   readonly largeReads?: { acquire(): Promise<void>; release(): void };
 }
 
-/** The number of large reads that a node works on at a time, over all interfaces. */
+/** The number of large reads that a node works on at a time, for etcd's API and Deno KV together. */
 export const LARGE_READS_MAX = 4;
 
 /** A read that has done this much work counts as large, and needs a permit from `largeReads`. */
@@ -32,7 +32,7 @@ export const LARGE_WORK = 16 * STEP_WORK;
 
 /**
  * Runs a generator of steps to its end, and returns its result. The first `STEP_WORK` runs at once,
- * and the rest in slices of the scheduler.
+ * unless `hasBegun` is set, and the rest in slices of the scheduler.
  */
 export async function runSteps<Result>(steps: Steps<Result>, options: RunOptions): Promise<Result> {
   const { scheduler, hasBegun = false, call, onPause, largeReads } = options;

@@ -4,7 +4,7 @@ import type { NodeIdentity } from "./identity.ts";
 
 /** Where corruption was found in a data directory, and what is wrong there. */
 export interface CorruptLocation {
-  /** Name of the file; the path of the directory if a file is missing. */
+  /** Name of the file; the path of the directory if the error names no single file. */
   readonly file: string;
   /** Offset of the first corrupt byte; null if the corruption has no single location. */
   readonly offsetBytes: number | null;
@@ -19,7 +19,7 @@ export interface CorruptLocation {
 export class CorruptLogError extends Error {
   /** `CorruptLogError`, or `LostLogError` for that subclass. */
   override readonly name: string = "CorruptLogError";
-  /** Name of the file; the path of the directory if a file is missing. */
+  /** Name of the file; the path of the directory if the error names no single file. */
   readonly file: string;
   /** Offset of the first corrupt byte; null if the corruption has no single location. */
   readonly offsetBytes: number | null;
@@ -109,7 +109,7 @@ export class UnsupportedFormatError extends Error {
   }
 }
 
-/** Another process has the directory open. */
+/** Another process, or another store of this process, has the directory open. */
 export class DirectoryInUseError extends Error {
   /** Always `DirectoryInUseError`. */
   override readonly name = "DirectoryInUseError";
@@ -128,7 +128,7 @@ export class DirectoryInUseError extends Error {
   }
 }
 
-/** The data directory cannot be created, read or written. */
+/** The data directory cannot be created, read or written, or its content does not suit this use. */
 export class DirectoryUnusableError extends Error {
   /** Always `DirectoryUnusableError`. */
   override readonly name = "DirectoryUnusableError";
@@ -150,8 +150,9 @@ export class DirectoryUnusableError extends Error {
 }
 
 /**
- * A write or sync failed, so the content of the disk is unknown. The store accepts no more calls,
- * and its node must end. `cause` is the first failure.
+ * The store was closed, or an operation such as a write or sync failed, so that the content of the
+ * disk is unknown. The store accepts no more calls, and its node must end. `cause` is the first
+ * failure.
  */
 export class StoreFailedError extends Error {
   /** Always `StoreFailedError`. */

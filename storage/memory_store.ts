@@ -86,7 +86,7 @@ export class MemoryStore implements Storage {
 
   /**
    * The term, vote, snapshot and log that the store held at opening. Not readable after the first
-   * write.
+   * `append` or `installSnapshot`.
    */
   get recovered(): DurableState {
     invariant(this.#recovered !== null, "the recovered state is read only before the first write");

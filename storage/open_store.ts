@@ -134,7 +134,7 @@ export async function openStore(path: string, options: StoreOptions): Promise<St
  * Reads the identity of a directory without opening the store; null if no node has used it.
  *
  * @throws {UnsupportedFormatError} if a later release wrote it
- * @throws {LostLogError} if its first segment is corrupt, or its log is missing
+ * @throws {LostLogError} if the header of its first segment is corrupt, or its log is missing
  */
 export async function readIdentity(
   path: string,

@@ -1,4 +1,4 @@
-// The audit log of a node: a line of JSON for each change, in its data directory.
+// The audit log of a node, in its data directory: a line of JSON for each change while auditing is on.
 
 import { Buffer } from "node:buffer";
 import type { AppliedCommand, AuthChange, Author, Key } from "@raftkv/core/kv";
@@ -36,7 +36,7 @@ interface PendingLines {
 
 /**
  * Writes the audit log in the background. Responses do not wait for it to be synced: after a crash,
- * the node applies its log entries again, which adds the missing lines.
+ * the node applies its log entries again, which adds the missing lines of those entries.
  */
 export class AuditLog {
   readonly #options: AuditLogOptions;
@@ -105,7 +105,7 @@ export class AuditLog {
     this.#pendingBytes += sizeBytes;
   }
 
-  /** Waits until all lines so far are in the file. */
+  /** Waits until all lines so far are in the file, or their write has failed. */
   flush(): Promise<void> {
     return this.#writing;
   }

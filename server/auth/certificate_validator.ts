@@ -56,9 +56,9 @@ export class CertificateValidator implements Disposable {
   }
 
   /**
-   * Returns whether the certificates are usable now. Unless a trial handshake has passed or is
-   * running, it starts one in the background, since the cause of an earlier failure may be
-   * temporary.
+   * Returns whether the certificates are usable now. If the static checks pass, and no trial
+   * handshake has passed or is running, it starts one in the background, since the cause of an
+   * earlier failure may be temporary.
    */
   check(): CertificateStatus {
     const { use, clock, handshake } = this.#options;

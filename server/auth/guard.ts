@@ -65,7 +65,7 @@ export class Guard {
     return this.pendingAuth !== null;
   }
 
-  /** Whether the node is configured with a root token, which makes all requests need a token. */
+  /** Whether the node is configured with a root token, which turns authentication on. */
   get hasRootToken(): boolean {
     return this.#credentials.hasRootToken;
   }

@@ -272,10 +272,10 @@ export class BackupDirectory {
    * the backups in `rotated`, except the newest one that is intact. That one is read again to make
    * sure, since a file may become corrupt after it was written.
    *
-   * The members' contents may differ without anybody knowing it yet. So the newest backup from
-   * before the last successful comparison of contents is kept too, or the oldest backup if there is
-   * no such one. It is returned only for the purpose `space`, last in the list, and only while no
-   * difference is known.
+   * The members' contents may differ without anybody knowing it yet. So if they compare their
+   * contents, the newest backup from before the last successful comparison is kept too, or the
+   * oldest backup if there is no such one. It is returned only for the purpose `space`, last in the
+   * list, and only while no difference is known.
    */
   async deletable(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
     try {

@@ -21,7 +21,8 @@ const POOL_DIFFERENCE_BYTES_MAX = 1_048_576;
 
 /**
  * Returns the bytes by which the backups in a directory may grow. It is negative if they have taken space
- * that the data needs, and infinite if the free space is unknown.
+ * that the data needs, and infinite if the free space is unknown, unless they share the data's disk
+ * and that is full.
  *
  * @param data Null if the node has no data directory.
  */

@@ -186,8 +186,9 @@ const SCHEDULED_NAME =
   /^raftkv-(\d{8}T\d{6}Z)-(\d{1,16})-([\da-f]{1,64})(?:-([\da-f]{16}))?\.backup$/;
 
 /**
- * Creates the directory for scheduled backups if it is missing, and deletes temporary files that a
- * crash has left. Returns a new temporary path, which no other node that shares the directory uses.
+ * Creates the directory for scheduled backups if it is missing, and deletes old temporary files
+ * that a crash has left. Returns a new temporary path, which no other node that shares the
+ * directory uses.
  */
 export async function prepareDraft(
   directory: string,

@@ -155,7 +155,7 @@ export class ScheduledBackups {
 
   /**
    * Saves a backup if one is due, and returns whether it did. It does not throw: a failure is
-   * recorded in `state`.
+   * recorded in `state`, unless the node lacks a quorum or is stopping.
    */
   async maybeSave(): Promise<boolean> {
     try {

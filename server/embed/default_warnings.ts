@@ -43,8 +43,8 @@ export class DefaultWarnings {
   }
 
   /**
-   * Returns the warning for an event; null if the event is no problem, or that problem was already
-   * reported.
+   * Returns the text to print for an event; null if the event needs none, or its problem was
+   * already reported.
    */
   of(event: NodeEvent, nowMs: number = performance.now()): string | null {
     const text = event.kind === "internal_error"

@@ -6,7 +6,7 @@ import type { DefinedStateMachine } from "./define_state_machine.ts";
 
 /** The time limit of a call, and a signal that aborts it. */
 export interface MachineCallOptions {
-  /** The time limit in milliseconds; 5,000 if not given. */
+  /** The time limit in milliseconds; if not given, that of the node's options, or else 5,000. */
   readonly timeoutMs?: number;
   /** Aborts the wait; the command may still be applied. */
   readonly signal?: AbortSignal;
@@ -22,8 +22,8 @@ export interface MachineQueryOptions extends MachineCallOptions {
 }
 
 /**
- * Thrown by `propose` if the state machine's `apply` threw for the command. That happens on every
- * node alike, and the command has no effect.
+ * Thrown by `propose` if the state machine's `apply` threw for the command, or returned nothing.
+ * That happens on every node alike, and the command has no effect.
  */
 export class CommandRefused extends Error {
   /** Always `CommandRefused`. */

@@ -5,7 +5,8 @@ import type { LogLevel, NodeEvent, TlsMode } from "@raftkv/server";
 
 /**
  * Options of {@linkcode Opener.open}, {@linkcode Opener.openKv} and {@linkcode Opener.openMachine}.
- * The node reads no environment variable. It ignores an unknown option, with a warning on the console.
+ * The node reads no environment variable. It ignores an unknown option, with a warning on the
+ * console, but refuses one that looks like a root token or TLS option.
  */
 export interface OpenOptions<Token extends TokenSource = string> {
   /** The data directory. If not given, the data is in memory and lost when the node is closed. */
@@ -43,9 +44,9 @@ export interface OpenOptions<Token extends TokenSource = string> {
    */
   readonly secretFile?: string;
   /**
-   * A token with all rights, of 16 to 255 ASCII characters. A node that has one serves no request
-   * without a token. An explicit `undefined` is an error, so that an unset variable cannot leave
-   * the store open.
+   * A token with all rights, of 16 to 255 ASCII characters. A node that has one gives no access to
+   * its data without a token. An explicit `undefined` is an error, so that an unset variable cannot
+   * leave the store open.
    */
   readonly rootToken?: string;
   /**
@@ -147,11 +148,14 @@ export interface OpenOptions<Token extends TokenSource = string> {
   readonly timeoutMs?: number;
   /**
    * Called with the events of the node, such as elections and lost connections. If not given, the node
-   * warns on standard error of a missing majority, a nearly full store or disk, a failed backup, corrupt
-   * data, internal errors and its own failure.
+   * warns on standard error of a missing majority, a nearly full store or disk, a failed backup,
+   * corrupt data, members whose contents differ, internal errors and its own failure.
    */
   readonly onEvent?: (event: NodeEvent) => void;
-  /** With `debug`, `onEvent` also receives an event for each request; `info` if not given. */
+  /**
+   * With `debug`, `onEvent` also receives an event for each request to a key-value store; `info` if
+   * not given.
+   */
   readonly logLevel?: LogLevel;
   /**
    * Settings as a configuration file has them, `{ heartbeatMs: 50 }`, or by their flags,

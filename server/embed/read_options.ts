@@ -190,8 +190,9 @@ const SECURITY_SETTINGS: readonly (readonly string[])[] = [
 ];
 
 /**
- * Throws if a root token or TLS option is present but `undefined`, as an unset environment variable
- * would make it. Ignoring it would leave the store unprotected.
+ * Throws if a root token option or `tlsCert` is present but `undefined`, as an unset environment
+ * variable would make it, and no alternative is given. Ignoring it would leave the store
+ * unprotected.
  */
 function checkSecuritySettings(options: OpenOptions<TokenSource>, given: GivenSettings): void {
   for (const names of SECURITY_SETTINGS) {

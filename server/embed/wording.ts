@@ -1,5 +1,6 @@
-// A node words its messages for `raftkv serve`, and names settings by their flags. Every message that
-// reaches an embedding program passes through here, and then names the program's options or variables.
+// A node words its messages for `raftkv serve`, and names settings by their flags. Messages that
+// may name a flag pass through here on their way to an embedding program, and then name the
+// program's options or variables.
 
 import { type NodeEvent, variableOf } from "@raftkv/server";
 import { optionOf, SETTINGS } from "./option_names.ts";

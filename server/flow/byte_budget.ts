@@ -7,8 +7,8 @@
 // - All of it is in use: bodies and WebSocket frames above 16 KiB that have arrived wait. After 10
 //   s, or if those that wait fill a second budget, the node refuses one as `overloaded` or closes
 //   its WebSocket.
-// - Waiting writes take three quarters of it, or 64 MiB: the node refuses further costly writes as
-//   `overloaded` (write_queue.ts).
+// - The waiting writes of one priority class take three quarters of it, or 64 MiB: the node refuses
+//   further writes of that class as `overloaded` (write_queue.ts).
 // - Unread WebSocket responses take all of it: the node delays the reads of each socket that has 1
 //   MiB unread (../websocket/).
 // - Unfinished requests and unread HTTP responses take three budgets, or 256 MiB: the node

@@ -73,7 +73,10 @@ export const URGENT_HANDLERS_MAX = 2 * BATCH_REQUESTS_MAX;
  * that a burst does not need many round trips or syncs.
  */
 export const SMALL_WRITES_MAX = 8_000;
-/** The maximum number of lease renewals that a node has proposed and is waiting for. */
+/**
+ * The maximum number of lease renewals that a node has proposed and is waiting for. Slow ones stop
+ * counting (`RENEWAL_WAIT_MS_MAX`).
+ */
 export const RENEWALS_MAX = 1_000;
 /** The highest cost of a small write, in the unit of `writeCostOf`. */
 export const SMALL_COST_MAX = 10;
@@ -105,7 +108,10 @@ export const UNRESERVED_BYTES = 4 * SMALL_REQUEST_BYTES;
  * costly.
  */
 export const PIPELINE_BYTES_MAX = 16 * SMALL_REQUEST_BYTES;
-/** The maximum total size of the writes that wait in one priority class of the write queue. */
+/**
+ * The limit for the total size of the writes that wait in one priority class of the write queue.
+ * Clients with few waiting bytes may exceed it by a quarter.
+ */
 export const WAITING_BYTES_MAX = 67_108_864;
 /**
  * The waiting writes of one priority class may take at most this share of the byte budget, if that

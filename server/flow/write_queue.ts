@@ -117,7 +117,7 @@ export class WriteQueue {
     return passes ? this.#small.begin(1) : null;
   }
 
-  /** Proposes a write now or later, or rejects it as `overloaded`. */
+  /** Proposes a write now or later, or rejects it as `overloaded`, `no_leader` or `stopping`. */
   add(write: QueuedWrite): void {
     const { connection, isRenewal, owner } = write;
     const isSmall = this.#isSmall(write.cost, connection);

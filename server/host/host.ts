@@ -1,5 +1,6 @@
-// The environment of a node: time, randomness, disk, network and the limits of its process. A node
-// uses nothing else that differs between two runs, so a simulator can run it in virtual time.
+// The environment of a node: time, randomness, disk, network and the limits of its process. Apart
+// from TLS and its credential files, a node uses nothing else that differs between two runs, so a
+// simulator can run it in virtual time.
 
 import type { Vfs } from "@raftkv/storage";
 import type { DialCertificates, PeerSocket } from "@raftkv/transport";
@@ -16,8 +17,8 @@ export interface Host {
   /** Shares the thread between long work and requests. */
   readonly scheduler: Scheduler;
   /**
-   * Returns `count` cryptographically random bytes, at most 65,536. All randomness of a node
-   * derives from them.
+   * Returns `count` cryptographically random bytes, at most 65,536. All randomness of a node,
+   * except that of TLS, derives from them.
    */
   readonly randomBytes: (count: number) => Uint8Array<ArrayBuffer>;
   /** The file system. */
@@ -216,7 +217,10 @@ export interface Resources {
 
 /** The memory limits of a process. */
 export interface MemoryLimits {
-  /** The memory limit of the process's cgroup, or else the memory of the machine. */
+  /**
+   * The memory limit of the process's cgroup, or else the memory of the machine. It is an estimate
+   * if the process may not ask for it.
+   */
   readonly memoryBytes: number;
   /** The limit of V8's heap. */
   readonly heapBytes: number;

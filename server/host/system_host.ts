@@ -1,5 +1,5 @@
-// The host of a node in production. It and the other `system_` files of this folder are the only
-// parts of a node that touch the runtime.
+// The host of a node in production. It and the other `system_` files of this folder implement
+// host.ts with the runtime.
 
 import { nextTick } from "node:process";
 import { setImmediate, setTimeout } from "node:timers";

@@ -57,7 +57,7 @@ export interface StateMachineDefinition<State, Command, Result, Query, Answer> {
   readonly query: (state: State, query: Query) => Answer;
 }
 
-/** The result of a command, or the reason why it had no effect. */
+/** The result of a command, or the reason why it was refused. */
 export type MachineResult<Result> =
   | { readonly kind: "applied"; readonly result: Result }
   | {

@@ -80,8 +80,8 @@ export function hashedBytesOf(
 }
 
 /**
- * Returns the tagged JSON of a result; null if plain JSON loses nothing, or tagged JSON cannot
- * express it.
+ * Returns the tagged JSON of a result; null for a refusal, for a primitive that needs no tag, and
+ * if tagged JSON cannot express it.
  */
 function exactTextOf(result: MachineResult<unknown>): string | null {
   if (result.kind !== "applied" || !mayNeedTag(result.result)) return null;

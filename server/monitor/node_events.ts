@@ -1,4 +1,4 @@
-// Events of a node for the operator. `raftkv serve` writes each as a line of its log.
+// Events of a node for the operator. `raftkv serve` logs those whose level is high enough.
 
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import type { LogIndex, NodeId, StepDownReason, Term } from "@raftkv/core/raft";
@@ -41,7 +41,10 @@ export type NodeEvent =
   }
   /** The node has asked the member at `url` to add it, and retries because of `problem`. */
   | { readonly kind: "joining"; readonly url: string; readonly problem: string }
-  /** The node has tried to join for seven seconds, and `problem` keeps it from joining through `url`. */
+  /**
+   * `problem` keeps the node from joining through `url`. Reported after seven seconds of trying, or
+   * at once if the node will not try again.
+   */
   | { readonly kind: "join_stalled"; readonly url: string; readonly problem: string }
   /** The cluster has added the node as a learner. */
   | { readonly kind: "joined"; readonly nodeId: NodeId; readonly clusterId: string }
@@ -141,7 +144,10 @@ export type NodeEvent =
   | { readonly kind: "faulty_credentials"; readonly reason: string }
   /** The node has written and verified a scheduled backup. */
   | { readonly kind: "backup_saved"; readonly file: string; readonly revision: number }
-  /** A scheduled backup failed. The node tries again, and reports each reason once. */
+  /**
+   * A scheduled backup failed, or an existing one is corrupt. The node tries a failed one again,
+   * and does not report the same reason twice in a row.
+   */
   | { readonly kind: "backup_failed"; readonly reason: string }
   /** At the log level `debug`: the node has responded to a request. */
   | {

@@ -14,7 +14,7 @@ export class RecentEvents {
     return this.#events;
   }
 
-  /** Adds an event that happened at a time of the wall clock. */
+  /** Adds an event with its time by the wall clock, if it is of a kind that clients are shown. */
   add(event: NodeEvent, timeMs: number): void {
     switch (event.kind) {
       case "started":

@@ -27,7 +27,7 @@ export const SHORT_RESPONSE_LENGTH_MAX = 4_096;
 /**
  * The size limit for the body or Deno KV message of a direct write that is first in its handle's
  * queue. A handle has only one such write at a time, so it needs no byte budget. Other direct calls
- * have the size up to which WebSocket messages need no budget.
+ * are limited to `SMALL_REQUEST_BYTES`, or to `MESSAGE_BYTES_MAX` for a Deno KV message.
  */
 export const ORDERED_BYTES_MAX = 65_536;
 

@@ -203,7 +203,10 @@ export class ProgramService extends MachineService<Result> {
     };
   }
 
-  /** Saves a snapshot, so that the next release of the program does not apply these commands again. */
+  /**
+   * Saves a snapshot if the state has changed, so that the next release of the program does not
+   * apply these commands again.
+   */
   override async saveAtStop(): Promise<void> {
     const { config, replica, store } = this.#options;
     const isChanged = this.#machine.revision > this.#firstRevision;

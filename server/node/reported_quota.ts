@@ -1,8 +1,8 @@
 // The quota that a node reports. A default quota that has become too small for the existing store would
 // stop the writes of the whole cluster, so the node then reports more than its memory allows.
 //
-// It never reports more than the cluster has recorded for it. So no restart raises the quota, and a store
-// that has filled its default quota stays full.
+// It does so only up to the quota that the cluster has recorded for it, if there is one. So no
+// restart raises the quota this way, and a store that has filled its default quota stays full.
 
 import { quotaForExistingStore, quotasIn, recoveredEntries } from "@raftkv/core/internal";
 import type { KvStateMachine } from "@raftkv/core/kv";

@@ -143,7 +143,10 @@ function memoryReporter(
   };
 }
 
-/** Reports each command that the node applies as the leader, so that an operator can follow a request. */
+/**
+ * Reports each command of a client that the node applies as the leader, so that an operator can
+ * follow a request.
+ */
 function logApplied({ machine, replica, onEvent }: ReplicatedStoreOptions): void {
   machine.onApplied = ({ index, command, author, result }) => {
     if (isLeaderCommand(command) || replica.status().role !== "leader") return;

@@ -35,7 +35,8 @@ export class DeletedLogDetector {
 
   /**
    * Checks that the log segments and the incarnation file still exist, are the same files as at the
-   * previous call, and that the end of the log has not been overwritten.
+   * previous call, and that the end of the log is not blank, as it is after an older copy was
+   * written over it.
    *
    * @throws {LostLogError} if a file is missing or overwritten, or another file has taken its name
    */

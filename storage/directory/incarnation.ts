@@ -1,4 +1,4 @@
-// The incarnation of a data directory: 16 random bytes, generated when the directory is created. A
+// The incarnation of a data directory: 16 random bytes, generated when a node first starts on it. A
 // node that loses its directory comes back with a different incarnation. That tells its peers that
 // it has forgotten its votes and acknowledgements.
 //

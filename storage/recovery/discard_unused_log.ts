@@ -14,8 +14,8 @@ import { segmentFilesIn } from "../wal/segment_files.ts";
 import { lockDirectory, openExisting, type Vfs } from "../vfs/vfs.ts";
 
 /**
- * Removes the log if the node never contacted another one and no client wrote to it. Returns
- * whether it did; the next start then begins a new node.
+ * Removes the log if it shows no trace of another node or of a client's write. Returns whether it
+ * did; the next start then begins a new node.
  *
  * @param identity The cluster and node that own the directory.
  * @throws {DirectoryInUseError} if another process has it open

@@ -100,8 +100,9 @@ export async function repairLog(
 }
 
 /**
- * At a start, the newest segment is copied whole if at most this many bytes precede its last batch.
- * Copying this much takes no longer than creating a segment.
+ * At a start, the newest segment is copied whole if at most this many bytes, and at most an eighth
+ * of `segmentBytesMax`, precede its last batch. Copying this much takes no longer than creating a
+ * segment.
  */
 const COPIED_BYTES_MAX = 262_144;
 

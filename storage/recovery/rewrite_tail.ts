@@ -39,7 +39,8 @@ export interface RewrittenTail {
 
 /**
  * Rewrites the end of the log to a new file, so that it is certainly durable. Copies the whole
- * newest segment, or moves only its last batch to a new segment if the segment is large.
+ * newest segment, or moves only its last batch to a new segment if the segment is large and has no
+ * corrupt ranges.
  *
  * @param options `hardState` is the last durable term and vote. The segment counts as large if more
  *   than `copiedBytesMax` bytes precede its last batch.

@@ -122,7 +122,7 @@ export interface SnapshotWriterOptions {
 const DIGEST_PLACEHOLDER = "0".repeat(64);
 
 /**
- * How many bytes of a snapshot or a backup are written between two syncs. The amount is small,
- * because a sync of the log has to wait for a running sync.
+ * How many bytes of a snapshot or a backup are normally written between two syncs. The amount is
+ * small, because a sync of the log has to wait for a running sync.
  */
 export const SYNC_BYTES = 524_288;

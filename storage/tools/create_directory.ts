@@ -68,7 +68,8 @@ export async function createDataDirectory(
 
 /**
  * Writes snapshot and log durably to an open directory. The snapshot comes first: after a crash
- * between the two, the directory is refused. An empty log alone would look like a new member.
+ * between the two, the directory is refused. A log alone would open, as that of a member that has
+ * lost its state.
  *
  * @throws {StorageFullError} if the disk is full; its files are removed then
  */

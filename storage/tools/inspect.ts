@@ -1,6 +1,7 @@
 /**
  * Reads a data directory without changing or locking it. An inspection gives the state of each file
- * and the result of opening the directory. A dump gives each record.
+ * and the result of opening the directory. A dump gives the records of each segment, up to the
+ * first invalid one.
  *
  * A node may be using the directory. The lock is not tried, because a node that starts at that
  * time would be refused. A write in progress looks like a torn one, as it would after a crash.
@@ -411,7 +412,7 @@ async function readUnlessGone(directory: Directory, name: string): Promise<Uint8
   }
 }
 
-/** Returns the readable records of a segment, batch by batch. */
+/** Returns the records of a segment up to the first invalid one, batch by batch. */
 function* recordsOf(name: string, bytes: Uint8Array): Generator<DumpItem> {
   const header = parseSegmentHeader(bytes);
   if (header.kind !== "header") return;

@@ -71,7 +71,7 @@ export interface SnapshotReport {
 
 /** What would happen if a node opened the data directory now. */
 export type OpenForecast =
-  /** The directory is empty: a new log would begin. */
+  /** The directory has no log, snapshot or incarnation: a new log would begin. */
   | { readonly kind: "empty" }
   /** The directory would open. */
   | {

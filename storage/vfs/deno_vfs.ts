@@ -1,4 +1,4 @@
-// The file system of the machine. No other file of this package uses the runtime.
+// The file system of the machine. No other file of this package uses the `Deno` API.
 // The README.md of this folder has the sources for the differences between systems.
 
 import { DirectoryUnusableError } from "../errors.ts";

@@ -48,7 +48,8 @@ export class MemoryInode {
   }
 
   /**
-   * Makes all changes durable, unless an earlier sync failed and the file was not truncated since.
+   * Makes all changes durable, unless an earlier sync failed and the bytes that it left unsynced
+   * have not been truncated since.
    */
   sync(): void {
     if (this.sizeBytes > this.#unsyncableFrom) return;

@@ -23,7 +23,7 @@ export interface SegmentPosition {
   readonly salt: number;
 }
 
-/** A corrupt byte range of a segment, in which no frame is valid. */
+/** A corrupt byte range of a segment, whose frames are not used. */
 export interface Gap {
   /** Offset of the gap's first byte in the segment. */
   readonly offsetBytes: number;
@@ -85,9 +85,9 @@ export function findGap(bytes: Uint8Array, place: SegmentPosition): Gap | null {
 /**
  * Deduces the index and term of each entry that was in a corrupt range, from the records around it.
  *
- * @param around `before`: position of the last entry before the gap; `isContiguous`: whether the same
- *   batch has entries before and after it; `target`: position that the first record after the gap names
- *   as the one before itself.
+ * @param around `before`: position of the last entry before the gap; `isContiguous`: whether an
+ *   entry of the same batch precedes it; `target`: position that the first record after the gap
+ *   names as the one before itself.
  * @returns null if they cannot be identified
  */
 export function corruptEntriesIn(
@@ -130,7 +130,7 @@ function followFrameLengths(
     if (type === null) return null;
     const end = at + FRAME_OVERHEAD_BYTES + readU32(bytes, at + FRAME_HEADER_BYTES - 4);
     if (end >= bytes.length) return null;
-    // A vote never ends a batch, so a frame that does was a commit, even if its type is wrong.
+    // The type may be corrupt too. But a vote never ends a batch, so a frame that does is not one.
     const isCommit = type === FRAME_TYPES.commit && end === batchStartBytes;
     if (type === FRAME_TYPES.entry && entryFrames !== null) entryFrames++;
     else if (!isCommit) entryFrames = null;

@@ -1,4 +1,4 @@
-// The header of every file:
+// The header of segments, snapshots, backups and the record of the last applied entry:
 //
 // ```text
 // 0   magic     8 bytes, by kind of file

@@ -16,7 +16,7 @@ import { parseSegmentHeader, type SegmentHeader } from "./segment.ts";
 
 /** Contiguous entries of a segment. */
 export interface EntryRun {
-  /** Term of the entry before the first; null if the first is corrupt. */
+  /** Term of the entry before the first; may be null if the first is corrupt. */
   readonly previousTerm: Term | null;
   /** The entries of the run; never empty. */
   readonly entries: ScannedEntries;

@@ -28,7 +28,7 @@ export class TermIndex {
     return { index: this.#lastIndex, term: this.#runs.at(-1)!.term };
   }
 
-  /** Returns the term of the entry at `index`, or null if it is not stored. */
+  /** Returns the term of a stored entry or of the base; null for another index. */
   termAt(index: LogIndex): Term | null {
     if (index < this.base.index || index > this.#lastIndex) return null;
     return this.#runs.findLast((run) => run.index <= index)?.term ?? null;

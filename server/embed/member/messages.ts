@@ -77,7 +77,8 @@ export function packError(thrown: unknown, causesMax = 4): PackedError {
 
 /**
  * Rebuilds an error that `packError` has sent from the member's thread. It has the same fields, but
- * not its original class, since the app's thread has not loaded the server.
+ * not its original class unless that is `TypeError`, since the app's thread has not loaded the
+ * server.
  */
 export function unpackError({ message, stack, cause, ...fields }: PackedError): Error {
   const type = fields.name === "TypeError" ? TypeError : Error;
