@@ -11,7 +11,7 @@ import type { Trace } from "../observe/trace.ts";
 
 /** Behaviour of a network. Rates are probabilities, times are milliseconds. */
 export interface NetworkOptions {
-  /** The shortest time that a message takes to arrive. */
+  /** The shortest time that a message takes to arrive. A replayed copy may take less. */
   readonly delayMsMin: number;
   /**
    * The longest time that a message takes to arrive, unless it gets an extra delay from `tailRate`

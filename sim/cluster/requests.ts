@@ -143,7 +143,7 @@ export class Requests<Result> {
     open.onEnd?.(reply);
   }
 
-  /** Ends the requests of a crashed node. Their clients see the connection break 1 ms later. */
+  /** Ends the requests of a node that is down. Their clients see the connection break 1 ms later. */
   onNodeEnded(node: NodeId): void {
     for (const [requestId, open] of this.#open) {
       if (open.node !== node) continue;

@@ -1,6 +1,6 @@
 // Interns the states of single nodes, and caches the outcome of each input in each state. An event
-// concerns only one node. So the core runs once for each pair of node state and input, however many
-// states of the cluster contain that pair.
+// concerns only one node. So outcomes are computed once for each pair of node state and input,
+// however many states of the cluster contain that pair.
 
 import type { NodeId, Term } from "@raftkv/core/raft";
 import { type Disk, diskAfter, EMPTY_DISK, type Input, ModelNode } from "./model_node.ts";
@@ -59,7 +59,10 @@ export interface Step {
   readonly votes: readonly Vote[];
   /** Whether the node has just become the leader of its term. */
   readonly isElected: boolean;
-  /** Whether the node's log, its durable state, its commit index or a match index has changed. */
+  /**
+   * Whether the node's log, its durable state, its commit index or a match index has changed.
+   * Always true for a crash.
+   */
   readonly changesReplication: boolean;
   /** The coverage marks that the event reaches. */
   readonly marks: readonly Mark[];

@@ -61,7 +61,10 @@ function campaign(phase: FaultPhase): void {
   });
 }
 
-/** Makes a node take a snapshot now, even if none is due, and compact its log. */
+/**
+ * Makes a node take a snapshot now, even if none is due, and compact its log. Does nothing if the
+ * node is down, paused or already saving, or has applied nothing since its last snapshot.
+ */
 function compact(phase: FaultPhase, node: SimulatedNode<unknown>): void {
   const capture = node.isPaused || !node.saves.isEmpty ? null : node.capture();
   const status = node.status();

@@ -14,8 +14,9 @@ import { UPGRADE } from "./upgrade.ts";
 import { WRONG_CLOCK } from "./wrong_clock.ts";
 
 /**
- * The fault classes that `planOf` chooses separately from the others, each with a fixed
- * probability. These choices do not affect a seed's cluster, timing or other faults.
+ * The fault classes that `planOf` chooses separately from the others, each with a fixed probability
+ * (`FAILED_SYNC` only in runs on the production store). These choices do not affect a seed's
+ * cluster, timing or other faults.
  */
 export const SEPARATELY_CHOSEN_FAULTS: ReadonlySet<FaultClass> = new Set([
   FAILED_SYNC,

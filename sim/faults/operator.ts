@@ -30,7 +30,10 @@ export interface LeaderConfiguration {
  */
 export const MEMBERS_MAX = 7;
 
-/** The limit on the nodes that one run creates, including those that were removed or lost. */
+/**
+ * Once a run has created this many nodes, including removed and lost ones, faults that would need
+ * another node no longer begin.
+ */
 export const NODES_MAX = 12;
 
 /**
@@ -81,7 +84,10 @@ export function shutDownRemoved(phase: FaultPhase): void {
   }
 }
 
-/** Starts a new node, and asks the leader every two seconds to add it until it is a member. */
+/**
+ * Starts a new node, and asks the leader every two seconds to add it, until it is a member or the
+ * fault phase is over.
+ */
 export function join(
   phase: FaultPhase,
   role: { readonly votes: boolean; readonly replaces: NodeId | null },

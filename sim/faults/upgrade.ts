@@ -1,6 +1,7 @@
 // The fault class `upgrade`, a rolling upgrade. It first restarts every node as an old one, and
 // then restarts each node at a random time with the current state version. The state version says
-// which commands and formats a node agrees to. Nodes report it to each other.
+// which commands and formats a node agrees to. Nodes report it to each other. The fault does
+// nothing with a workload that has no state version.
 
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { NodeReport } from "../node_options.ts";

@@ -119,7 +119,8 @@ export interface HistoryReport {
 
 /**
  * Checks the recorded requests and responses of a run against the store's guarantees, such as
- * linearizability. It runs every check for which `account` contains the input.
+ * linearizability. It runs the checks for which `account` contains the input. If the replay of the
+ * log finds a difference, the checks that build on that replay are skipped.
  */
 export function checkHistory(
   account: HistoryAccount,

@@ -33,8 +33,8 @@ export interface SystemClocks {
 }
 
 /**
- * Finds keys that expired before their deadline or long after it. It also reports if the store's
- * date is still wrong long after the nodes' clocks became right again.
+ * Finds keys that expired before their deadline, or that still exist at the end, long after it. It
+ * also reports if the store's date is still wrong long after the nodes' clocks became right again.
  */
 export function checkDeadlines(
   journal: readonly JournalEntry[],

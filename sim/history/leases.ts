@@ -79,7 +79,8 @@ function leasesIn(results: readonly OperationResult[]): number[] {
 }
 
 /**
- * Finds leases that ended too early or too late by true time, including those of keys with a `ttl`.
+ * Finds leases that expired too early by true time, or that still exist at the end although they
+ * are long overdue. The leases of keys with a `ttl` count too.
  */
 export function checkLeaseTimes(
   journal: readonly JournalEntry[],

@@ -84,8 +84,8 @@ export interface SearchLimits {
 }
 
 /**
- * The default limits of the search for a linearization. They suffice unless all operations overlap,
- * and take a few dozen MiB at most.
+ * The default limits of the search for a linearization. They suffice unless many operations
+ * overlap, and take a few dozen MiB at most.
  */
 export const DEFAULT_LIMITS: SearchLimits = { situationsMax: 300_000 };
 

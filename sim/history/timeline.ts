@@ -35,7 +35,8 @@ ${lanes.map(([client, operations]) => laneOf(client, { operations, accused, plac
 
 /**
  * Selects the operations to draw. A short history is drawn in full. For a long one, it selects the
- * operations that findings name (`accused`), those that overlap them, and a few earlier ones.
+ * operations that findings name (`accused`), those around the same time, and a few earlier ones. Of
+ * the operations that are not accused, it keeps the latest `SHOWN_MAX` at most.
  */
 function selectShownOperations(
   history: readonly KvOperation[],

@@ -44,7 +44,9 @@ export interface Commit extends Step {
 export interface Rule extends Omit<Partial<NodeObserver>, "onStepped"> {
   /** Called after every step of a node, before the messages of that step leave. */
   onCycle?(node: ObservableNode, status: NodeStatus): void;
-  /** Called after a step that has changed the node's status or configuration. */
+  /**
+   * Called after a step that has changed the node's term, role, indexes, revision or configuration.
+   */
   onStepped?(step: Step): void;
   /** Called when a term gets its first leader. */
   onElected?(step: Step): void;

@@ -19,7 +19,7 @@ export interface ObservableDisk {
   readonly hardState: HardState;
   /** The index of the last durable entry. If the log is empty, the last index that was compacted. */
   readonly lastIndex: LogIndex;
-  /** The durable term at `index`; null if it is compacted away or not there. */
+  /** The durable term at `index`; null if it is before `baseIndex` or after `lastIndex`. */
   termAt(index: LogIndex): Term | null;
   /** The index of the last entry that was removed by log compaction; 0 if there is none. */
   readonly baseIndex: LogIndex;
@@ -27,7 +27,7 @@ export interface ObservableDisk {
    * The last entry that a snapshot on disk covers, even if the node has not yet been told of it.
    */
   readonly snapshotIndex: LogIndex;
-  /** Whether `index` is compacted away. */
+  /** Whether `index` is before `baseIndex`, so that not even its term is left. */
   isCompacted(index: LogIndex): boolean;
   /**
    * Whether the content of the entry at `index` was lost to disk corruption. Its term is still

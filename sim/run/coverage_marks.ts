@@ -101,7 +101,7 @@ export class CoverageMarks implements Partial<SimulationObserver> {
     this.#marks = marks;
   }
 
-  /** Counts elections, removed leaders and promoted learners. */
+  /** Counts noteworthy elections, removed leaders and promoted learners. */
   onStepped({ id }: ObservableNode): void {
     const { isLeader, configuration } = this.#world.node(id);
     const before = this.#before.get(id);

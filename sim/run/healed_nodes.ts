@@ -55,8 +55,9 @@ function newestConfigurations(world: World): readonly Configuration[] {
 }
 
 /**
- * Ends the faults of the network, processes, disks and system clocks, and restarts every node that
- * still has a disk. Corrupt data and the rates of monotonic clocks stay as they are.
+ * Ends the faults of the network, processes, disks and system clocks, and restarts the nodes that
+ * are down or stopping, unless their disk is lost. Corrupt data and the rates of monotonic clocks
+ * stay as they are.
  */
 export function heal(world: World): void {
   world.trace.note("* all faults end");

@@ -38,7 +38,7 @@ export interface Plan {
   readonly faults: readonly string[];
   /** How long the run injects faults, in milliseconds of virtual time. */
   readonly stormMs: number;
-  /** Mean time between two client requests, in milliseconds. */
+  /** Mean time between two turns in which a client may act, in milliseconds. */
   readonly actMsMean: number;
   /** Whether clients send large requests, up to the size limits of the store. */
   readonly isHeavy: boolean;

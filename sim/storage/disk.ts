@@ -47,7 +47,7 @@ export class SimulatedDisk {
     return (this.#base.index + this.#entries.length) as LogIndex;
   }
 
-  /** The durable term at `index`; null if it is compacted away or not there. */
+  /** The durable term at `index`; null if it is before `baseIndex` or after `lastIndex`. */
   termAt(index: LogIndex): Term | null {
     if (index === this.#base.index) return this.#base.term;
     return this.#entries[index - this.#base.index - 1]?.term ?? null;
@@ -66,7 +66,7 @@ export class SimulatedDisk {
     return this.#snapshots.at(-1)?.meta.last.index ?? EMPTY_POSITION.index;
   }
 
-  /** Whether `index` is compacted away. */
+  /** Whether `index` is before `baseIndex`, so that not even its term is left. */
   isCompacted(index: LogIndex): boolean {
     return index < this.#base.index;
   }

@@ -285,7 +285,10 @@ export function readPages(machine: KvReader, request: Omit<RangeRequest, "bytesM
   return [...records, ...readPages(machine, { ...request, limit, after: next })];
 }
 
-/** Whether a command can add keys, leases or credentials. A full store must accept all others. */
+/**
+ * Whether a command can add keys or leases, or changes access control. A full store must accept all
+ * others.
+ */
 function mayGrow(command: Command | Operation | EtcdOperation): boolean {
   switch (command.kind) {
     case "etcd_txn":

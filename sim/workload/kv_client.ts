@@ -1,9 +1,10 @@
 // One simulated client of the key-value store. `kv_workload.ts` creates a few for each run, and the
 // actions in `generator.ts` call their methods to send requests.
 //
-// The client gives most writes a session number or an idempotency key, so that they can be retried.
-// It remembers revisions and leases from the responses, so that later requests refer to things that
-// exist. `client_requests.ts` delivers and retries the requests.
+// The client gives most native transactions, atomic writes and lease commands a session number or
+// an idempotency key, so that they can be retried. It remembers revisions and leases from the
+// responses, so that later requests refer to things that exist. `client_requests.ts` delivers and
+// retries the requests.
 
 import { LIMITS, type Random } from "@raftkv/core";
 import {
@@ -115,7 +116,9 @@ export class KvClient {
     return `${this.name}.${++this.#names}`;
   }
 
-  /** Returns a value of random size. Most values are short and unique. */
+  /**
+   * Returns a value of random size. Most values are short and unique, except while sizes are heavy.
+   */
   value(): Uint8Array {
     const { sizes } = this;
     const dice = this.random();
@@ -186,8 +189,8 @@ export class KvClient {
   }
 
   /**
-   * Sends the most recent request with a session number or idempotency key again, whichever client
-   * sent it first. The copy gets a new random caller.
+   * Sends `sharedState.lastRetryable` again, whichever client sent it first. The copy gets a new
+   * random caller. Does nothing in a run without callers.
    */
   sendCopy(): void {
     const { lastRetryable } = this.sharedState;
@@ -225,7 +228,7 @@ export class KvClient {
     });
   }
 
-  /** Returns a random caller: usually root, often a recent token, and rarely no credential. */
+  /** Returns a random caller: root or a recent token, and rarely no credential. */
   #caller(): Caller {
     const { sizes, sharedState } = this;
     const dice = this.random();

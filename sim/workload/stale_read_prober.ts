@@ -1,7 +1,7 @@
 // A simulated client that provokes stale reads. An ordinary client seldom reaches a deposed leader
 // before that leader learns of its successor. The prober uses the simulator's knowledge of all
-// nodes that believe they lead. It writes through the newest leader, and once the write is
-// acknowledged, it reads from all other nodes.
+// nodes that believe they lead. While there are several, it writes through the newest leader, and
+// once the write is acknowledged, it reads from all other nodes.
 //
 // A node that serves such a read without a quorum, or under an expired lease, returns the old
 // value. The checks in `../history/` then report I24 or I25. `kv_workload.ts` starts one prober in
@@ -135,7 +135,7 @@ const PROBE_MS_MEAN = 20;
 /** The probability that a probe sends a read when only one node believes that it leads. */
 const IDLE_RATE = 1 / 50;
 /**
- * The most requests that the prober keeps open. It is high enough that requests stuck at an
- * isolated node do not block those to other nodes.
+ * The prober begins no probe while this many of its requests are open. It is high enough that
+ * requests stuck at an isolated node do not block those to other nodes.
  */
 const OPEN_MAX = 24;

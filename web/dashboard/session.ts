@@ -21,11 +21,11 @@ export interface Session {
    */
   readonly node: NodeAnswer;
   /**
-   * A counter that triggers polling. It grows every second while "Live" is on, and after each change
-   * made from the dashboard.
+   * A counter that triggers polling. It grows every second while "Live" is on and the tab is
+   * visible, and after each change made from the dashboard.
    */
   readonly tick: number;
-  /** The last transaction committed from this dashboard, if any. */
+  /** The last transaction that this dashboard made with `commit`, if any. */
   readonly lastCommit: LastCommit | null;
   /**
    * Call this after changing the store or the members, so that the dashboard reloads its data at

@@ -1,7 +1,7 @@
 /**
  * The playground runs the production replica code in the browser, in virtual time. `run/` simulates
- * the cluster, `record/` turns each event into a frame, `play/` moves through the frames, and `view/`
- * draws them.
+ * the cluster, `record/` turns each visible event into a frame, `play/` moves through the frames,
+ * and `view/` draws them.
  *
  * @module
  */

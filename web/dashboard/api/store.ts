@@ -1,5 +1,5 @@
-// Requests to the node that serves the page. Reads are stale, so that they work without a leader.
-// Writes are conditional, so that a stale read cannot lose a change.
+// Requests to the node that serves the page. Reads of keys are stale, so that they work without a
+// leader. The writes of `commit` are conditional, so that a stale read cannot lose a change.
 
 import {
   KvError,
@@ -112,8 +112,8 @@ export async function commit(
   const success = writes.map((write) => new RawValue(operationOf(write)));
   const txn = { compare, success, idempotencyKey, explain: true };
   const { body: { succeeded, revision }, headers } = await node.send("txn", txn);
-  // A follower responds before it has applied the write. Wait for that, so that the next stale reads
-  // see it.
+  // A follower may respond before it has applied the write. Wait briefly for that, so that the next
+  // stale reads see it.
   const applied = { prefix: writes[0]?.key, countOnly: true, minRevision: revision, timeout: 500 };
   if (writes.length > 0) await read("range", applied).catch(() => {});
   if (!succeeded) {

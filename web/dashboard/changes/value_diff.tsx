@@ -19,8 +19,8 @@ const PART_LENGTH_MIN = 2_000;
 const SIGNS = { added: ["ins", "+"], removed: ["del", "−"], kept: ["span", " "] } as const;
 
 /**
- * Shows a line diff of two values, and any change of lease or encoding. Null means that the key is
- * absent.
+ * Shows a line diff of two values, any change of lease, and any change of encoding unless the key
+ * is of Deno KV. Null means that the key is absent.
  */
 export function ValueDiff(
   { name, before, after, contextLines = CONTEXT_LINES }: {

@@ -63,7 +63,10 @@ export function lacksQuorum({ nodeId, leader, voters }: Cluster): boolean {
   return up.length < quorumOf(voters.length) && (leader === undefined || leader.id === nodeId);
 }
 
-/** Returns a member's term or index minus the leader's, or 0 if either is unknown. */
+/**
+ * Returns a member's term or index minus the leader's, or 0 if either is unknown. The result is
+ * never positive for a member that follows this leader.
+ */
 export function differenceOf(
   member: Member,
   leader: Member | undefined,

@@ -10,8 +10,8 @@ export interface Health {
   /** One sentence with the status and, if it applies, the leader and how many more nodes may fail. */
   readonly headline: string;
   /**
-   * The findings of `raftkv health`, plus those that the dashboard derives itself, such as a lagging
-   * member. The most severe is first.
+   * The findings of `raftkv health`, plus those that the dashboard derives itself, such as a
+   * lagging member. The most severe is first, except that a missing leader comes before all others.
    */
   readonly findings: readonly Finding[];
   /** A sentence that follows the headline. */

@@ -8,7 +8,10 @@ import type { Cluster, Member } from "./cluster.ts";
 import { mayChangeMembers, memberChanges } from "./member_changes.ts";
 import { MemberDialog, type MemberSubject } from "./member_dialog.tsx";
 
-/** Lists the steps to bring back an unreachable member, with buttons to replace or remove it. */
+/**
+ * Lists the steps to bring back an unreachable member, with buttons to replace or remove it if that
+ * is possible now.
+ */
 export function RecoveryDialog({ cluster, member, onClose }: {
   readonly cluster: Cluster;
   readonly member: Member;

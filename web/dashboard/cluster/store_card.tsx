@@ -58,8 +58,8 @@ interface WithSeverity {
 }
 
 /**
- * Shows memory use against the quota. History is left out, because compaction can free it and the
- * quota limits only what it cannot.
+ * Shows memory use against the quota. The gauge leaves out the history, because compaction can free
+ * it and the quota limits only what it cannot.
  */
 function Memory({ usedBytes, historyBytes, quotaBytes, level }: MemoryJson): JSX.Element {
   const liveBytes = usedBytes - historyBytes;

@@ -1,4 +1,4 @@
-// A timing breakdown of the last write made from this dashboard.
+// A timing breakdown of the last write that this dashboard made with `commit`.
 
 import type { JSX } from "preact";
 import { commit } from "../api/store.ts";

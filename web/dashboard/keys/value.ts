@@ -1,5 +1,5 @@
-// Values as text, JSON, hexadecimal bytes and in the notation of Deno KV. No edit changes a byte or a digit
-// that the user has not changed.
+// Values as text, JSON, hexadecimal bytes and in the notation of Deno KV. Editing text, JSON or
+// bytes changes no byte or digit that the user has not changed.
 
 import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import { printable, printableJson, printableJsonText } from "@raftkv/core/api/printable";

@@ -1,4 +1,4 @@
-// Retries or discards failed messages, and asks first.
+// Retries or discards failed messages, and shows the dialog that confirms such a change.
 
 import type { JSX } from "preact";
 import {

@@ -71,7 +71,10 @@ export class Player extends EventTarget {
     return this.#state === "playing";
   }
 
-  /** Whether the user can act at the current frame: not in a simulator seed, or beyond `FRAMES_MAX`. */
+  /**
+   * Whether the user can act at the current frame: not in a simulator seed, and not from frame
+   * `FRAMES_MAX` on.
+   */
   get canAct(): boolean {
     return this.recording.branch !== undefined && this.#index < FRAMES_MAX;
   }

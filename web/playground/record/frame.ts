@@ -1,5 +1,5 @@
-// The recording of a run: one immutable frame for each event. Views draw frames and nothing else, so
-// a step back costs as little as a step forward.
+// The recording of a run: one immutable frame for each visible event. Views draw frames and nothing
+// else, so a step back costs as little as a step forward.
 
 import type { EntryKind, Inspection, Message, Role } from "@raftkv/core/raft";
 import type { RuleId } from "../rules.ts";

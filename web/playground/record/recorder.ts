@@ -1,4 +1,5 @@
-// Observes a simulated cluster and makes a frame of each event. It leaves the digest unchanged.
+// Observes a simulated cluster and makes a frame of each visible event. It leaves the digest
+// unchanged.
 
 import { decodeMessage } from "@raftkv/core/codec";
 import type { Input } from "@raftkv/core/replica";

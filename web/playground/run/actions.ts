@@ -22,7 +22,7 @@ type Verb = (world: World, words: readonly string[]) => string;
 /**
  * Performs an action such as `kill n1`, and records it in the trace and in the current frame.
  *
- * @throws {RangeError} if the verb or an argument is unknown
+ * @throws {RangeError} if the verb or an argument is unknown, or no further node fits
  */
 export function perform(world: World, action: Action): void {
   const [verb, ...words] = action.split(" ");

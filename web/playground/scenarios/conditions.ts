@@ -35,7 +35,7 @@ export function requestHasOutcome(
 /** Waits until the latest client request has ended, with any outcome. */
 export const lastRequestEnded: Condition = ({ requests }) => requests.at(-1)?.outcome !== "waiting";
 
-/** Waits until no disk syncs and only heartbeats are in flight. */
+/** Waits until no disk syncs and only routine messages, such as heartbeats, are in flight. */
 export const quiet: Condition = ({ nodes, flights }) =>
   nodes.every(({ disk }) => disk !== "syncing") &&
   flights.every(({ message }) => isRoutine(message));

@@ -10,8 +10,8 @@ const EVENTS_MAX = 40;
 const ANNOUNCEMENT_MS = 1_000;
 
 /**
- * Lists the notable events up to the current frame, newest first. Clicking a time jumps to that
- * event.
+ * Lists the latest notable events up to the current frame, newest first. Clicking a time jumps to
+ * that event.
  */
 export function Events({ player }: { readonly player: Player }): VNode {
   const { frames } = player.recording;
