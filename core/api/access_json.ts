@@ -76,7 +76,7 @@ export interface AuthAnswer extends ResponseOf<"auth"> {
 
 /** Who changed a key, when and from where, as recorded while auditing is on. */
 export interface AuthorJson extends TypeOf<"Author"> {
-  /** When the change was made, by the leader's clock (RFC 3339). */
+  /** When the change was made (RFC 3339), by the leader's clock unless a quorum disagrees. */
   readonly time: string;
   /** The name of the access token that made the change; empty if the request had none. */
   readonly token: string;
@@ -91,7 +91,7 @@ export interface LastChangeAnswer extends ResponseOf<"lastChange"> {
   /** The revision at which the key was last written. */
   readonly modRevision: number;
   /**
-   * Who made that write, when and from where; null if auditing was off at the time.
+   * Who made that write, when and from where; null unless auditing has been on ever since.
    * @see {@linkcode AuthorJson}
    */
   readonly author: TypeOf<"Author"> | null;

@@ -338,7 +338,7 @@ export interface HostJson extends TypeOf<"Host"> {
     /** The size limit of V8's heap. */
     readonly heapBytesMax: number;
   };
-  /** The median duration of log syncs over the last five minutes; absent if there were too few. */
+  /** The typical duration of a log sync in the last five minutes; absent if there were too few. */
   readonly syncMs?: number;
   /** How long the node has been waiting for a disk sync; absent below five seconds. */
   readonly pendingSyncMs?: number;
@@ -351,7 +351,7 @@ export interface HostJson extends TypeOf<"Host"> {
     /** The number of milliseconds for which the follower has been behind and stored no entry. */
     readonly stalledMs: number;
   }[];
-  /** The quota that fits the node's memory. Present only if the store's size forces a larger one. */
+  /** The quota that fits the node's memory. Present only if the store's size forced a larger one. */
   readonly fittingQuotaBytes?: number;
   /** The limits on the history that this node applies as leader; earlier releases omit it. */
   readonly retention?: {

@@ -54,7 +54,7 @@ function readMessage(reader: ByteReader): Message {
   return MESSAGE.read(reader);
 }
 
-/** Returns a buffer size that holds the whole message, so that a large payload is copied once. */
+/** Estimates the size of an encoded message, so that a large payload is normally copied only once. */
 function sizeBytesExpected(message: Message): number {
   switch (message.type) {
     case "append_request":

@@ -13,7 +13,7 @@
 // A separate keyspace would need its own history, roles, exports and pages. The price of sharing
 // one is that keys must be translated, which slows lists. Deno KV programs do not see keys of
 // another form in their folder, except through `count` and `deletePrefix`. A path may exceed the
-// native API's limit on keys; only Deno KV can then address it individually.
+// native API's limit on keys; that API then cannot address it individually.
 
 import { isDatabaseName } from "../api/database_name.ts";
 import { fromHex, toHex } from "../bytes.ts";

@@ -23,7 +23,7 @@ export function asFormat15(serialized: Uint8Array): Uint8Array {
 /**
  * Re-encodes a V8-serialized value without the encodings that Node writes and `Deno.openKv`
  * refuses: a typed array as a host object, and an error with its stack last. A `Buffer` becomes a
- * `Uint8Array`.
+ * `Uint8Array`. A value that is not in format 15, or cannot be read, is returned unchanged.
  */
 export function* withoutNodeForms(serialized: Uint8Array): Steps<Uint8Array> {
   if (serialized[1] !== 15) return serialized;

@@ -1,5 +1,5 @@
 // A value of Deno KV as a sequence of tokens. V8's format, JSON and the human-readable notation are
-// each read into tokens or written from them. No object of the value is ever created.
+// each read into tokens or written from them. V8's format is never deserialized into objects.
 
 /** A JavaScript primitive that a Deno KV value can contain. */
 export type Primitive = string | number | bigint | boolean | null | undefined;

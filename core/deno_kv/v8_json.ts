@@ -23,7 +23,7 @@ export interface Readable {
 /**
  * Converts a V8-serialized value to plain text or JSON, in steps. Returns null if JSON would lose
  * something, such as a date, `undefined` or an object that occurs twice, if the JSON grows beyond
- * the size limit of a value, or if the format is unknown.
+ * the size or depth limit of a value, or if the format is unknown.
  */
 export function* readableOfV8(bytes: Uint8Array): Steps<Readable | null> {
   try {

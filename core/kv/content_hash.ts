@@ -66,8 +66,7 @@ function* addHistory(
   for (let left = history.size, after: PastRecord | null = null; left > 0;) {
     let work = 0;
     history.scan(after, (past) => {
-      // Compacted records are skipped: nodes free them at different times, but must get the same
-      // hash.
+      // Compacted records are skipped: they are unreadable, and only wait for the sweep.
       if (past.endRevision > compactRevision) {
         hash.addBytes(past.record.bytes);
         hash.addInteger(past.endRevision);

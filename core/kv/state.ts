@@ -42,8 +42,8 @@ export interface KvState {
   /** The last lease id that the store generated. The next one is counted up from it. */
   leaseLast: number;
   /**
-   * The current revision. It grows by one with each transaction. An empty store has revision 1, as in
-   * etcd.
+   * The current revision. It grows by one with each change, such as a transaction or the expiry of
+   * a lease's keys. An empty store has revision 1, as in etcd.
    */
   revision: number;
   /** The first readable revision, or 0 if all are readable. */

@@ -8,7 +8,7 @@ import { toBinaryString } from "../codec/byte_string.ts";
 import { ByteWriter, varintBytes } from "../codec/byte_writer.ts";
 import { type Steps, workOfBytes } from "../steps.ts";
 
-/** Encodes and decodes one type of message. A field that is not there has its type's zero value. */
+/** Encodes and decodes one type of message. An absent field stands for its type's zero value. */
 export interface MessageCodec<Message> {
   /** Encodes a message. Its integers must not be negative. */
   encode(message: Message): Uint8Array;

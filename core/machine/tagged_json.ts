@@ -59,7 +59,7 @@ export function writeState(state: unknown, limits: ReaderLimits): string {
 /**
  * Parses tagged JSON back into a state.
  *
- * @throws {DecodeError} if the text is not output of {@linkcode writeState}
+ * @throws {DecodeError} if the text is not JSON, or has an unknown tag or reference
  */
 export function readState(text: string): unknown {
   try {

@@ -136,7 +136,7 @@ export const ACCESS_OPERATIONS = {
     response: {
       /** The revision at which the key was last written. */
       modRevision: "integer",
-      /** Who made that write, when and from where; null if auditing was off at the time. */
+      /** Who made that write, when and from where; null unless auditing has been on ever since. */
       author: "Author | null",
     },
   },
@@ -175,7 +175,7 @@ export const ACCESS_SHAPES = {
     audit: "boolean",
   },
   Author: {
-    /** When the change was made, by the leader's clock (RFC 3339). */
+    /** When the change was made (RFC 3339), by the leader's clock unless a quorum disagrees. */
     time: "string",
     /** The name of the access token that made the change; empty if the request had none. */
     token: "string",

@@ -377,7 +377,7 @@ export const CLUSTER_SHAPES = {
     disk: "Disk?",
     /** The memory use and limits of the node's process; earlier releases omit it. */
     process: "ProcessMemory?",
-    /** The median duration of log syncs over the last five minutes; absent if there were too few. */
+    /** The typical duration of a log sync in the last five minutes; absent if there were too few. */
     syncMs: "number?",
     /** How long the node has been waiting for a disk sync; absent below five seconds. */
     pendingSyncMs: "integer?",
@@ -385,7 +385,7 @@ export const CLUSTER_SHAPES = {
     pendingCommitMs: "integer?",
     /** Connected followers that are behind and have stored nothing for five seconds; absent if none. */
     stalledFollowers: "StalledFollower[]?",
-    /** The quota that fits the node's memory. Present only if the store's size forces a larger one. */
+    /** The quota that fits the node's memory. Present only if the store's size forced a larger one. */
     fittingQuotaBytes: "integer?",
     /** The limits on the history that this node applies as leader; earlier releases omit it. */
     retention: "Retention?",

@@ -41,9 +41,9 @@ export const DEFAULT_RETENTION_POLICY: RetentionPolicy = {
 };
 
 /**
- * How many steps of freeing compacted versions (the sweep) run after each applied entry. Each
- * revision and each changed key is one step. Most entries add less work than this, so the sweep
- * catches up.
+ * How many steps of freeing compacted versions (the sweep) run after each applied entry, at least.
+ * Each revision and each changed key is one step. Most entries add less work than this, so the
+ * sweep catches up.
  */
 const SWEEP_STEPS: number = 64;
 
@@ -66,8 +66,8 @@ export function sweepStepsOf(
 }
 
 /**
- * Records the date of each new revision. At most once a minute it also adds a mark with the current
- * revision and the replicated time, for compaction by age.
+ * Records the date of each new revision, from version 4 on. In every version, at most once a
+ * minute, it adds a mark with the current revision and the replicated time, for compaction by age.
  */
 export function recordRevisionTime(state: KvState): void {
   if (state.version >= STATE_VERSIONS.etcd) state.times.advance(state, state.clock.dateMs);

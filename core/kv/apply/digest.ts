@@ -8,8 +8,8 @@ import type { RollingHash } from "../records/rolling_hash.ts";
 import type { KvState } from "../state.ts";
 
 /**
- * Adds an entry and its result to the state hash. Two replicas whose states differ then have different
- * hashes after the first result that differs.
+ * Adds an entry, the revision after it, and the main numbers of a transaction's result to the state
+ * hash. Once these differ between two replicas, so do their hashes.
  */
 export function addToDigest(
   { digest, revision }: KvState,

@@ -69,7 +69,7 @@ export function tokenDateMs({ version, clock }: KvState): number {
 
 /**
  * Whether the store would respond to a command from its request key alone, without executing it:
- * the command is a retry, or its session has expired.
+ * that key was used before, or its session or sequence number has expired.
  */
 export function isDuplicateOrExpired(
   { idempotency, sessions, clock }: KvState,

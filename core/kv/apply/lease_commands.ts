@@ -8,7 +8,10 @@ import type { Lease } from "../leases/lease.ts";
 import type { LeaseAnswer, RefusalReason } from "../commands/result.ts";
 import type { KvState } from "../state.ts";
 
-/** Maximum number of keys and leases that expire with one entry. They take a few milliseconds. */
+/**
+ * Once this many keys and leases have expired, the remaining leases wait for a later entry. That many
+ * take a few milliseconds. One lease always ends with all its keys.
+ */
 const EXPIRY_STEPS = 1_024;
 
 /** Executes a lease command. */

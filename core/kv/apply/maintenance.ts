@@ -65,9 +65,9 @@ function isTimeDue(
 }
 
 /**
- * Whether the leases need a log entry now: one has expired, this term has no entry yet, or the last
- * one is `LEASE_CHECKPOINT_MS` old. Replicated time only resumes with the first entry of a term, and the
- * time after the last entry of a term is lost.
+ * Whether there are leases without a deadline, and they need a log entry now: one has expired, this
+ * term has no entry yet, or the last entry is `LEASE_CHECKPOINT_MS` old. Replicated time only
+ * resumes with the first entry of a term, and the time after the last entry of a term is lost.
  */
 function isLeaseDue({ leases, clock }: KvState, now: LeaderTime): boolean {
   const first = leases.first();

@@ -22,8 +22,8 @@ export interface AuthReader {
   /** Whether the authors of changes are recorded. */
   readonly isAudited: boolean;
   /**
-   * An empty object that is replaced on every change, so that a cache can detect changes by its
-   * identity.
+   * An empty object that is replaced whenever a change is applied, so that a cache can detect
+   * changes by its identity.
    */
   readonly generation: object;
   /** Returns a role, or undefined. */

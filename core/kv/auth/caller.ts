@@ -1,5 +1,5 @@
-// The sender of a request. Once a cluster uses tokens or the audit, each log entry has the sender
-// before its command.
+// The sender of a request. Once a cluster uses tokens or the audit, the log entry of a client's
+// command has the sender before that command.
 //
 // ```text
 // version u8 = 2, credential, address, request id, command (command.ts)

@@ -44,8 +44,8 @@ export interface CommandRow<C extends Command> {
    */
   cost(command: C, known: { readonly store: KvReader; readonly copyCost: number }): number;
   /**
-   * Whether the command visits at most a few thousand keys, so that it is certain to be applied
-   * quickly.
+   * Whether the command counts as quick to apply. Followers take a slow one as the reason why the
+   * leader sends no heartbeats.
    */
   isQuick(command: C): boolean;
   /** Executes the command. A refused command changes no key. */

@@ -5,8 +5,8 @@ import type { Key } from "../records/key.ts";
 const SLOTS_MIN = 16;
 
 /**
- * A hash set of keys. A JavaScript `Set` would make V8 intern each string. A transaction may write a
- * million keys, and every full garbage collection would then visit all of them.
+ * A hash set of keys. A JavaScript `Set` would make V8 intern each string. Transactions may write a
+ * million keys in all, and every full garbage collection would then visit all of them.
  */
 export class KeySet {
   /** The number of slots is a power of two. At most half of them are used. */

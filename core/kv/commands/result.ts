@@ -49,7 +49,10 @@ export interface TxnResponse extends Replayable {
   readonly revision: number;
   /** Whether all comparisons were true. */
   readonly succeeded: boolean;
-  /** The results of the executed branch, one for each operation. */
+  /**
+   * The results of the executed branch, one for each operation. An atomic write of Deno KV has none
+   * if it succeeds, and otherwise one for each check.
+   */
   readonly results: readonly OperationResult[];
 }
 
@@ -129,8 +132,9 @@ export interface Refused extends Replayable {
  * - `malformed`: the payload is not a valid command.
  * - `compacted`: the revision is already compacted.
  * - `future_revision`: the revision is newer than the store's.
- * - `not_an_integer`: the value of an incremented key is not a 64-bit integer.
- * - `out_of_range`: the result of an increment is out of bounds.
+ * - `not_an_integer`: the value of an incremented key is not a 64-bit integer, or the types in a
+ *   sum, minimum or maximum of Deno KV do not fit.
+ * - `out_of_range`: the result of an increment or a sum is out of bounds.
  * - `range_too_large`: the transaction would delete, compare or return too much.
  * - `lease_not_found`: the lease does not exist or has expired.
  * - `lease_exists`: the lease id is in use.
@@ -180,7 +184,7 @@ export function isCacheable(result: CommandResult): result is CacheableResult {
   }
 }
 
-/** Whether the same request could succeed later. */
+/** Whether a refusal must be cached, because executing the same request later could succeed. */
 function dependsOnState(reason: RefusalReason): boolean {
   switch (reason) {
     case "future_revision":

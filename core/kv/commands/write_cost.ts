@@ -95,8 +95,8 @@ function operationCost(store: KvReader, operation: Operation | EtcdOperation): n
 }
 
 /**
- * Estimates the number of keys that a command visits in a range. It is capped, because the store
- * refuses a command with a larger range without visiting the keys.
+ * Estimates the number of keys that a command visits in a range. It is capped, because the store's
+ * limits keep a command from visiting many more.
  */
 function countVisitedKeys(store: KvReader, range: KeyRange): number {
   if (isOneKey(range)) return 1;

@@ -7,7 +7,8 @@ import { ETCD_LIMITS } from "./limits.ts";
 
 /**
  * Raises the store's revision, unless it is already that high. The whole history is freed at once,
- * since the incremental sweep would have to visit every skipped revision.
+ * since the incremental sweep would have to visit every skipped revision. The command is refused if
+ * the history is too long for that.
  */
 export function raiseRevision(state: KvState, revision: number): CommandResult | RefusalReason {
   if (revision > state.revision) {

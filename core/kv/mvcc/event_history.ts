@@ -83,8 +83,9 @@ export class EventHistory {
   }
 
   /**
-   * Takes a view of the state if a watch has yet to read events that were just compacted. Must be
-   * called after a compaction, before the sweep frees the old versions.
+   * Takes a view of the state if a watch has yet to read events that were just compacted, unless
+   * there are `VIEWS_MAX` views already. Must be called after a compaction, before the sweep frees
+   * the old versions.
    */
   onCompacted(nowMs: number): void {
     this.release(nowMs);

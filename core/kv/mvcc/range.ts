@@ -34,7 +34,7 @@ export interface KvReader {
   /** Reads one page of a range. */
   range(request: RangeRequest): RangePage;
 
-  /** Returns the number of keys in a range, in logarithmic time. */
+  /** Returns the number of keys in a range, without visiting each key. */
   count(range: KeyRange): number;
 
   /** Returns a lease with its remaining time and keys, or null if it does not exist. */

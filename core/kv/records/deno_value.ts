@@ -82,8 +82,9 @@ export function decodeNumeric({ encoding, value }: EncodedValue): Numeric | null
 }
 
 /**
- * Encodes a number as a stored value. A `KvU64` and a safe integer become JSON, and all others use
- * V8's binary format, since engines may print a fraction differently.
+ * Encodes a number as a stored value. A `KvU64` and a `Number` that is a safe integer other than -0
+ * become JSON, and all others use V8's binary format, since engines may print a fraction
+ * differently.
  */
 export function encodeNumeric({ type, value }: Numeric): EncodedValue {
   if (type === "KvU64") return { encoding: "json", value: bytesOf(`{"KvU64":"${value}"}`) };

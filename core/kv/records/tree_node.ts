@@ -22,7 +22,7 @@ export interface Leaf<V> extends Page<V> {
 
 /**
  * An inner node of the B+ tree. Each key is a lower bound of all keys below its child and greater
- * than all keys below the previous child. The first key is never read.
+ * than all keys below the previous child. A search never reads the first key.
  */
 export interface Branch<V> extends Page<Node<V>> {
   readonly isLeaf: false;
@@ -34,7 +34,7 @@ export type Node<V> = Leaf<V> | Branch<V>;
 /** A node with more slots than this is split. */
 const SLOTS_MAX = 64;
 
-/** A node with fewer slots than this after a deletion is merged with a neighbour. */
+/** A node with fewer slots than this after a deletion is merged or rebalanced with a neighbour. */
 const SLOTS_MIN = 16;
 
 /** Neighbours are merged if the result has at most this many slots, else rebalanced. */

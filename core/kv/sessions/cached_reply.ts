@@ -15,8 +15,9 @@ export interface CachedReply {
   /** The hash of the request, to detect a different request that reuses the same request key. */
   readonly digest: RollingHash;
   /**
-   * The caller's credential, if authentication was enabled. No other caller gets the result. The
-   * hash alone would not ensure that, since a caller could craft a request with the same hash.
+   * The caller's credential, if authentication was enabled. While it is, no other caller gets the
+   * result. The hash alone would not ensure that, since a caller could craft a request with the
+   * same hash.
    */
   readonly owner?: string | undefined;
   /** The result of the first execution. */

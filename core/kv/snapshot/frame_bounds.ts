@@ -8,8 +8,8 @@ import { STORED_KEY_BYTES_MAX } from "../records/record.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 
 /**
- * The target size of a snapshot frame. A frame is closed after the item that makes it reach this
- * size.
+ * The target size of a snapshot frame. Most frames are closed after the item that makes them reach
+ * this size.
  */
 export const FRAME_BYTES = 65_536;
 
