@@ -54,7 +54,7 @@ class Parser {
   #value(): void {
     const reference = this.#match(/\*(\d+)/y)?.[1];
     if (reference !== undefined) {
-      const ordinal = this.#labels.get(reference) ?? this.#fail(`Undefined <ref *${reference}>`);
+      const ordinal = this.#labels.get(reference) ?? this.#fail(`No <ref *${reference}>`);
       return void this.#tokens.push({ kind: "reference", ordinal });
     }
     const label = this.#match(/<ref \*(\d+)>/y)?.[1];

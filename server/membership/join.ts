@@ -360,8 +360,7 @@ async function warnOfUnreachable({ members }: MemberList, request: JoinRequest):
     });
     if ("from" in result && (result.from ?? id) === id) return;
     const cause = "from" in result ? `${result.from} responds there` : result.reason;
-    const reason =
-      `That member cannot be reached from here at its advertised URL ${url} (${cause}). ` +
+    const reason = `Its advertised URL ${url} does not lead to it from here (${cause}). ` +
       "If it is running, check its --advertise and the firewall";
     request.onEvent({ kind: "peer_down", peer: id, reason });
   }));

@@ -165,7 +165,7 @@ function explainTwoStores(
 ): string {
   const { id } = self;
   const ownStore = describeStore(own, own.configuration.members);
-  return "There are two stores, and this node cannot tell which one you want. This directory has " +
+  return "There are two stores, and it cannot tell which one you want. This directory has " +
     `${ownStore}. ${witness} knows ${id} by another data directory, and has a quorum in ` +
     `${describeStore(other, other.members)}. To keep this store, stop the nodes of the other, ` +
     `run ${RECOVER} on this directory, and start ${id}. ${RECOVERY_RULE}. ` +

@@ -26,7 +26,7 @@ export class Monitor implements RequestLog {
   readonly disk: DiskGauge;
   /** The limits of the process. */
   readonly memoryLimits: MemoryLimits;
-  readonly problemStartTimes: ProblemStartTimes;
+  readonly onsets: ProblemStartTimes;
   readonly stalls: Stalls;
   readonly recentEvents = new RecentEvents();
   readonly sampler: Sampler = new Sampler(this);
@@ -46,7 +46,7 @@ export class Monitor implements RequestLog {
     const { tokenNameOf = () => undefined } = options;
     this.clients = new ClientMonitor({ clock: host.clock, tokenNameOf });
     this.disk = new DiskGauge(host);
-    this.problemStartTimes = new ProblemStartTimes(host.clock);
+    this.onsets = new ProblemStartTimes(host.clock);
     this.stalls = new Stalls((event) => options.onEvent?.(event));
   }
 

@@ -301,7 +301,7 @@ function dryRunResultOf(plan: RecoveryPlan): OpenForecast {
     ...segments.flatMap(({ name, scan, action }) => {
       const at = `${scan.end.offsetBytes}`;
       if (action === "truncate") {
-        return `${name} is truncated at byte ${at}: an interrupted write follows`;
+        return `${name} is cut at byte ${at}: what follows is torn`;
       }
       return action === "seal"
         ? `${name} is sealed at byte ${at}: the next segment continues it`

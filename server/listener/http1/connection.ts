@@ -60,7 +60,7 @@ export class Http1Connection implements Connection {
     for (let next: Http1Request | null = null;;) {
       while (next === null) {
         if (!this.#awaitsMore()) return null;
-        if (this.#parser.takeExpectContinue()) await writeAll(this.#stream, CONTINUE);
+        if (this.#parser.takeExpectation()) await writeAll(this.#stream, CONTINUE);
         if (this.heldBytes > UNRESERVED_BYTES) {
           await (this.#reservation ??= budget?.reserve())?.ready;
         }

@@ -61,7 +61,7 @@ export class Http1Parser {
   }
 
   /** Whether the client waits for `100 Continue` before it sends the body; true once for each request. */
-  takeExpectContinue(): boolean {
+  takeExpectation(): boolean {
     const isWaiting = this.#head !== null && this.#expectsContinue;
     this.#expectsContinue = false;
     return isWaiting;

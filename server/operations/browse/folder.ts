@@ -1,5 +1,5 @@
-// Lists keys as folders. The store's tree counts the keys of a folder in logarithmic time, and the
-// listing skips over them. Counting at an earlier revision reads either the changes since then or
+// Lists keys as folders. The store's tree counts the keys of a folder without visiting each, and
+// the listing skips over them. Counting at an earlier revision reads either the changes since then or
 // all keys, whichever is cheaper.
 
 import type { Key } from "@raftkv/core/kv";

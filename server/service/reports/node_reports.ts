@@ -63,7 +63,7 @@ export class NodeReports implements ReportService {
     const { leaderId, term } = service.status();
     const { machineVersion, memory } = service;
     const backups = clusterBackups(this.sources);
-    const since = service.monitor.problemStartTimes.own;
+    const since = service.monitor.onsets.own;
     return {
       clusterId: service.clusterId,
       ...(service.storeId === null ? {} : { storeId: service.storeId }),
@@ -110,9 +110,7 @@ export class NodeReports implements ReportService {
     const waitsFor = wait === "log" && !status?.leaderId ? "connection" : wait;
     const waiting = waitsFor === undefined ? {} : { waitsFor };
     if (status === null) {
-      const silentSince = id === service.nodeId
-        ? null
-        : service.monitor.problemStartTimes.ofLink(id);
+      const silentSince = id === service.nodeId ? null : service.monitor.onsets.ofLink(id);
       return { id, url, reachable: false, ...silentSince && { silentSince }, ...waiting };
     }
     const report = replica.reports.get(id);

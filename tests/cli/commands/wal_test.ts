@@ -135,10 +135,7 @@ Deno.test("wal verify accepts a torn tail as repairable but reports a flipped bi
     await Deno.writeFile(log, bytes.subarray(0, writtenBytes - 3));
     const torn = await raftkv(["wal", "verify", path]);
     assertEquals(torn.code, 0);
-    assertMatch(
-      torn.stdout,
-      /would repair it: wal-\S+ is truncated at byte \d+: an interrupted write follows\n/,
-    );
+    assertMatch(torn.stdout, /would repair it: wal-\S+ is cut at byte \d+: what follows is torn\n/);
 
     const flipped = bytes.slice();
     flipped[50]! ^= 4;

@@ -209,7 +209,7 @@ Deno.test("parseValue throws a SyntaxError with the reason or position for inval
     '"a': "does not end",
     "2026-02-30": "Expected a date",
     "2026-02-03T10:00": "Expected a date",
-    "[*1]": "Undefined <ref *1>",
+    "[*1]": "No <ref *1>",
     "<ref *1> 5": "Expected an object",
     "Uint8Array [256]": "Expected an element",
     "BigInt64Array [1]": "Expected an element",

@@ -47,7 +47,7 @@ Deno.test("OPTIONS lists the allowed methods and sends no CORS header to a forei
 });
 
 Deno.test("/cluster/status lists every member, reachable or not", async () => {
-  const { request, service: { monitor: { problemStartTimes: onsets } } } = appUnderTest();
+  const { request, service: { monitor: { onsets } } } = appUnderTest();
   onsets.onEvent({ kind: "leader_elected", leaderId: "n2" as NodeId, term: 7 as Term });
   const silentSince = { timeMs: onsets.ofLink("n2" as NodeId)?.timeMs, isExact: false };
   const text = await (await request("/cluster/status")).text();

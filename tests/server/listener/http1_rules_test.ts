@@ -419,8 +419,8 @@ function expecting(version: string, [early, late]: readonly [string, string]): [
   };
   const head = `PUT /a ${version}\r\nHost: h\r\nExpect: 100-Continue\r\nContent-Length: 2\r\n\r\n`;
   const whole = send(head + early);
-  const isTold = parser.takeExpectContinue();
-  assert(!parser.takeExpectContinue());
+  const isTold = parser.takeExpectation();
+  assert(!parser.takeExpectation());
   const { body } = (whole ?? send(late))!;
   return [isTold, textOf(body)];
 }

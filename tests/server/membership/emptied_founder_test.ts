@@ -96,11 +96,7 @@ async function growByAccident(site: InProcessCluster): Promise<void> {
   await moveAside(site, "n1", "accident");
   await Deno.rename(site.path("volume"), site.path("n1"));
   await startFounder(site, "on");
-  await untilEnded(
-    site,
-    "n1",
-    "There are two stores, and this node cannot tell which one you want",
-  );
+  await untilEnded(site, "n1", "There are two stores, and it cannot tell which one you want");
   const { message } = await assertRejects(() => startFounder(site, "on"), NotAMemberError);
   assertMatch(message, /This directory has the store \w+ at revision \d+ \(members: n1\)/);
   assertStringIncludes(message, `a quorum in the store ${storeId} at revision`);

@@ -341,7 +341,7 @@ Deno.test("a joining node warns of a member whose advertised URL it cannot reach
   assert(warning?.kind === "peer_down" && warning.peer === first.nodeId);
   assert(
     warning.reason.startsWith(
-      `That member cannot be reached from here at its advertised URL ${site.url("vacant")} (`,
+      `Its advertised URL ${site.url("vacant")} does not lead to it`,
     ),
   );
 });
